@@ -24,3 +24,5 @@ bugfixes:
     of the version before may need them; the second run used to delete them.
   - addon_diff - what leaves an add-on stays while another one of the same namespace can't be rendered, since it may have moved there; it
     used to be deleted and made anew.
+  - addon_prune - C(deleted) and the diffs are in the order of the plan, as in check mode; it used to differ from run to run.
+  - addon_prune - C(kept) also has what stays until the add-on is ready.

@@ -12,10 +12,12 @@ description:
     C(prune).
   - Each object is looked at once more before it is deleted. It has to be the very object of the plan, still labelled
     as this add-on's, and nothing may ask to keep it.
-  - Never deleted are CustomResourceDefinitions, Namespaces, PersistentVolumeClaims, PersistentVolumes and
-    StorageClasses, objects with a keep policy such as the annotation C(rendimiento.ai/keep) or
+  - Never deleted are CustomResourceDefinitions, Namespaces, PersistentVolumeClaims, PersistentVolumes,
+    StorageClasses and VolumeSnapshots, objects with a keep policy such as the annotation C(rendimiento.ai/keep) or
     C(helm.sh/resource-policy), and objects that a controller made or that another add-on of the run has. RV(kept)
     tells which and why.
+  - While the add-on is not ready, ConfigMaps, Secrets, ServiceAccounts and rights stay, too. Pods of the version before
+    may need them.
   - An empty source never prunes, and too many deletions at once are refused; see C(maxDelete) of the definition.
   - Fails when a gate holds the plan back, or when M(rendimiento.addons.addon_status) with
     O(rendimiento.addons.addon_status#module:state=begin) did not take the add-on's lock.
@@ -52,7 +54,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 deleted:
-  description: The objects that were deleted; in check mode, those that would be.
+  description: The objects that were deleted, in the order of the plan; in check mode, those that would be.
   returned: always, V(null) when the module fails
   type: list
   elements: str

@@ -108,7 +108,7 @@ def stuck(new_scene: Callable[[str], Scene]) -> tuple[Observed, Observed, Observ
     after = [configured(deployment("app", outcome="unready"), "two"), config_map("two")]
     scene.repository.addon("stuck", *after, createNamespace=True, wait=2)
     scene.repository.commit()
-    first, second = (scene.observe(kinds=["services"]) for _ in range(2))
+    first, second = (scene.observe(kinds=["services"], verbosity=1) for _ in range(2))
     mended = [configured(deployment("app"), "two"), config_map("two")]
     scene.repository.addon("stuck", *mended, createNamespace=True, wait=20)
     scene.repository.commit()
@@ -140,6 +140,7 @@ def test_what_pods_of_the_version_before_need_stays_until_the_new_one_is_ready(
     assert "ConfigMap stuck/one" in second.objects
     (kept,) = second.result.addons["stuck"]["kept_objects"]
     assert kept == "ConfigMap stuck/one: pods of the version before may need it, and the new one is not ready"
+    assert '"object": "ConfigMap stuck/one"' in second.result.output, "addon_prune does not return it as kept"
     assert third.result.phases["stuck"] == "Synced"
     assert "ConfigMap stuck/one" not in third.objects
 

@@ -232,6 +232,23 @@ def test_a_sync_that_loses_its_lock_writes_no_more(
     assert len(written()) == len(set(written())) == objects
 
 
+def test_what_is_told_does_not_depend_on_which_answer_comes_first(
+    new_bench: Callable[[str], Bench], proxy: FaultProxy
+) -> None:
+    name = "faults-overtaken"
+    bench = new_bench(name)
+    bench.repository.addon(name, config_map("old-1"), config_map("old-2"), createNamespace=True)
+    bench.repository.commit()
+    bench.sync()
+    bench.repository.addon(name, config_map("new-1"), config_map("new-2"), createNamespace=True)
+    bench.repository.commit()
+    proxy.plan = lambda asked: "delay" if asked.writes and asked.path.partition("?")[0].endswith("-1") else "none"
+    outcome = bench.engine(proxy.kubeconfig).run(check=False)[name].outcome
+    proxy.plan = no_faults
+    told = [one.key.name for one in outcome.applied], [one.key.name for one in outcome.pruned]
+    assert told == (["new-1", "new-2"], ["old-1", "old-2"])
+
+
 @pytest.mark.parametrize("seed", [0])
 def test_some_syncs_against_faults(play: Play, new_story: Callable[[str], Story], seed: int) -> None:
     """A sample of the hundred."""

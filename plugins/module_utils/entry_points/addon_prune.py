@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..steps.prune import prunable, prune
+from ..steps.prune import due_deletions, kept_objects, prune
 from ..steps.session import open_session
 from .addon_apply import stored_plan
 from .invocation import Invocation, Parameters, Result, diff_of
@@ -15,16 +15,13 @@ RETURNS = ("deleted", "kept", "diff")
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
     session, name = open_session(parameters["run"]), parameters["name"]
-    plan = stored_plan(session, name)
-    if invocation.check:
-        items = prunable(plan, session.directory.outcome(name))
-    else:
-        items = prune(session, name, invocation.progress)
+    plan, outcome = stored_plan(session, name), session.directory.outcome(name)
+    items = due_deletions(plan, outcome) if invocation.check else prune(session, name, invocation.progress)
     return Result(
         changed=bool(items),
         values={
             "deleted": [str(item.key) for item in items],
-            "kept": [{"object": str(item.key), "reason": item.reason} for item in plan.with_action("keep")],
+            "kept": [{"object": str(item.key), "reason": item.reason} for item in kept_objects(plan, outcome)],
         },
         diff=diff_of(items) if invocation.diff else [],
     )

@@ -94,7 +94,7 @@ class _Application:
     bundle: Bundle
     renewal: Renewal
     progress: Progress
-    _applied: list[AppliedObject] = field(default_factory=list)
+    _applied: dict[ObjectKey, AppliedObject] = field(default_factory=dict)
     _completed: set[ObjectKey] = field(default_factory=set)
     _problems: Walked = field(default_factory=Walked)
     _written: float = field(default_factory=time.monotonic)
@@ -181,7 +181,7 @@ class _Application:
         with self._mutex:
             self._written = time.monotonic()
             if applied:
-                self._applied.append(applied)
+                self._applied[item.key] = applied
         return applied.facts.resource_version if applied else ""
 
     def _verify_simulated(self, items: list[PlanItem]) -> None:
@@ -311,8 +311,7 @@ class _Application:
     def _save(self) -> None:
         outcome = self.session.directory.outcome(self.name)
         outcome.completed = sorted({*outcome.completed, *self._completed})
-        outcome.applied += self._applied
-        self._applied = []
+        outcome.applied += [self._applied.pop(item.key) for item in self.plan.items if item.key in self._applied]
         self.session.directory.save_outcome(outcome)
 
     def _error(self, problems: Walked) -> AddonError:

@@ -56,9 +56,9 @@ def prune(session: Session, name: str, progress: Progress) -> list[PlanItem]:
     if plan.gate:
         raise PlanError(plan.gate_reason, addon=name)
     outcome = session.directory.outcome(name)
-    items = prunable(plan, outcome)
-    if outcome.unready:
-        items = _spare_pods(session, outcome, items)
+    outcome.kept = kept_objects(plan, outcome)
+    session.directory.save_outcome(outcome)
+    items = due_deletions(plan, outcome)
     if not items:
         return []
     with failure_kept(session, name), held(session, name) as renewal:
@@ -88,11 +88,20 @@ def prunable(plan: Plan, outcome: Outcome) -> list[PlanItem]:
     return [item for item in plan.with_action("prune") if item.key not in done and item.uid not in applied]
 
 
-def _spare_pods(session: Session, outcome: Outcome, items: list[PlanItem]) -> list[PlanItem]:
-    """Without what the pods of the version before may need: they do the work while the new one is not ready."""
-    outcome.kept += [ObjectResult(item.key, _NEEDED) for item in items if item.key.group_kind in NEEDED_BY_PODS]
-    session.directory.save_outcome(outcome)
-    return [item for item in items if item.key.group_kind not in NEEDED_BY_PODS]
+def due_deletions(plan: Plan, outcome: Outcome) -> list[PlanItem]:
+    """What ``prune`` deletes now, in the order of the plan."""
+    return [item for item in prunable(plan, outcome) if not _is_spared(item, outcome)]
+
+
+def kept_objects(plan: Plan, outcome: Outcome) -> list[ObjectResult]:
+    """What left the source and stays, with the reason: by the plan, or until the add-on is ready."""
+    planned = [ObjectResult(item.key, item.reason) for item in plan.with_action("keep")]
+    return planned + [ObjectResult(item.key, _NEEDED) for item in prunable(plan, outcome) if _is_spared(item, outcome)]
+
+
+def _is_spared(item: PlanItem, outcome: Outcome) -> bool:
+    """Whether the pods of the version before may need it: they do the work while the new one is not ready."""
+    return bool(outcome.unready) and item.key.group_kind in NEEDED_BY_PODS
 
 
 @dataclass
@@ -103,7 +112,7 @@ class _Deletion:
     renewal: Renewal
     departures: Departures
     progress: Progress
-    _pruned: list[PlanItem] = field(default_factory=list)
+    _deleted: set[ObjectKey] = field(default_factory=set)
     _gone: list[ObjectKey] = field(default_factory=list)
     _notes: list[str] = field(default_factory=list)
     _namespaces: dict[str, bool] = field(default_factory=dict)
@@ -132,6 +141,11 @@ class _Deletion:
         if any(result.state == "failed" for result in results.values()):
             raise _failure(self.name, results)
         return self._pruned
+
+    @property
+    def _pruned(self) -> list[PlanItem]:
+        """In the order of the plan, as check mode tells them, whichever answer came first."""
+        return [item for item in self.items if item.key in self._deleted]
 
     def _live(self) -> dict[ObjectKey, Manifest]:
         """The objects as they are now; of what can't be read only the identity, since its deletion will fail."""
@@ -216,7 +230,7 @@ class _Deletion:
                 self._gone.append(item.key)
                 self._notes += [f"{item.key}: {note}"] if note else []
                 return
-            self._pruned.append(item)
+            self._deleted.add(item.key)
             if (metadata := mapping_of(mapping_of(left).get("metadata"))).get("uid") == item.uid:
                 self.departures.follow(item.key, path, metadata)
 
@@ -256,9 +270,9 @@ class _Deletion:
     def _save(self) -> None:
         outcome = self.session.directory.outcome(self.name)
         outcome.pruned += [ObjectResult(item.key) for item in self._pruned]
-        outcome.gone += self._gone
+        outcome.gone += sorted(self._gone)
         outcome.gone += [item.key for item in self._pruned if self.departures.left(item.key)]
-        outcome.notes += self._notes
+        outcome.notes += sorted(self._notes)
         self.session.directory.save_outcome(outcome)
 
 
