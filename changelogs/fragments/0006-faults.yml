@@ -16,3 +16,5 @@ bugfixes:
   - An answer that was cut off by something in between could be taken for another one, a missing object for a kind that is not served.
   - A run whose machine had slept went on writing for up to 20 seconds before it noticed that another run had taken over its lock.
   - The lock was not renewed while an add-on was rendered and planned under it, so that another run could take it over after a minute.
+  - Tries while the API server was away counted against the few that an unexplained error or an unreachable webhook gets, so that
+    the first such answer after a restart ended the add-on.

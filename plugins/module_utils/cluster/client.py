@@ -16,6 +16,7 @@ import socket
 import tempfile
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -350,6 +351,7 @@ class Client:
         repeatable = method != "POST" or not stores
         start = time.monotonic()
         tries = 0
+        tries_by_limit: Counter[float] = Counter()
         unsure = False
         while True:
             if stores:
@@ -366,7 +368,9 @@ class Client:
                     return Response(200, {}, {}, [])
                 problem = error
                 again = error.retryable and (repeatable or error.nothing_done)
-                again = again and tries < _tries(error)
+                limit = _tries(error)
+                tries_by_limit[limit] += 1
+                again = again and tries_by_limit[limit] < limit
                 unsure = unsure or error.outcome_unknown
             except _NoAnswerError as error:
                 problem = error
@@ -575,7 +579,7 @@ def _system_reason(error: BaseException | None) -> str:
 
 
 def _tries(error: ApiError) -> float:
-    """How often a request may be sent at all that ends like this."""
+    """How often a request may end like this; tries that ended in another way, as while the server was away, aside."""
     if error.unexplained:
         return UNEXPLAINED_TRIES
     return FEW_TRIES if error.seldom_mends else float("inf")

@@ -354,6 +354,15 @@ def test_a_failure_that_is_not_explained_gets_three_tries(server: Server, client
     assert len(server.requests) == client_module.UNEXPLAINED_TRIES
 
 
+@pytest.mark.parametrize("failure", [CRASHED, NO_WEBHOOK, refused(429, "storage is (re)initializing")])
+def test_tries_while_the_server_was_away_are_none_of_the_few(server: Server, client: Client, failure: Answer) -> None:
+    """Just after a restart, these are what it is likely to answer."""
+    server.answers = [OK, *[Answer(RESET)] * client_module.FEW_TRIES, failure, OK]
+    client.get("/x")
+
+    assert client.get("/x").body == OK.body
+
+
 def test_a_wait_beyond_the_window_is_not_begun(server: Server, naps: list[float]) -> None:
     server.answers = [refused(429, Retry_After="100")]
 
