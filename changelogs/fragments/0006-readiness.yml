@@ -21,3 +21,5 @@ bugfixes:
     lacked may have come; it used to count as failed at once, also in the run that mended it.
   - addon_apply - a claim that waits for its first consumer is ready also where the acting account may not read storage classes.
   - addon_apply - tells what it waits for while new kinds and APIs are not served yet.
+  - addon_apply - an object that became ready just while it was first looked at was noticed up to 30 seconds late, too late for a
+    short C(wait).

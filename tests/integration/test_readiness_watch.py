@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -75,7 +76,7 @@ class Room:
 
 @pytest.fixture
 def room(client: Client, discovery: Discovery, request: pytest.FixtureRequest) -> Iterator[Room]:
-    name = request.node.name.replace("_", "-")[:60].strip("-")
+    name = re.sub(r"[^a-z0-9]", "-", request.node.name)[:60].strip("-")
     client.post("/api/v1/namespaces", objects.namespace(name))
     yield Room(name, client, discovery)
     client.delete(f"/api/v1/namespaces/{name}", query={"propagationPolicy": "Background"})
@@ -107,6 +108,8 @@ def watch_threads() -> set[threading.Thread]:
 
 def test_one_list_and_one_watch_serve_all_objects_of_a_kind(room: Room, audit: Audit) -> None:
     keys = [room.apply(unready(f"app-{number}")) for number in range(5)]
+    # What changes while it is looked at is looked at once more.
+    eventually(lambda: all(room.client.get(room.path(key)).body["status"].get("updatedReplicas") for key in keys))
     mark = audit.mark()
 
     with room.watch() as watch:
@@ -228,6 +231,29 @@ def test_objects_may_be_followed_one_after_the_other(room: Room) -> None:
         assert watch.wait(keys, SOON, silent) == dict.fromkeys(keys, Readiness("ready"))
 
 
+@pytest.mark.parametrize("then", ["changed", "missing"])
+def test_what_happens_during_a_look_counts(room: Room, then: str) -> None:
+    """The watch tells it before the look is over, and never again."""
+    first, second = (room.apply(objects.config_map(name)) for name in ("first", "second"))
+
+    def judge(live: Manifest) -> Readiness:
+        if key_of(live) == second and live["data"]["key"] == "value":
+            if then == "missing":
+                room.client.delete(room.path(second))
+            else:
+                room.patch(second, {"data": {"key": "it is changed"}})
+            # Events come in order: when this one was heard, the one before was.
+            room.patch(first, {"data": {"key": "heard"}})
+            eventually(lambda: watch.state(first).reason == "heard")
+        return Readiness("waiting", live["data"]["key"])
+
+    with room.watch(judge=judge, unasked=lambda _kind: False) as watch:
+        watch.follow(first, "v1")
+        eventually(lambda: watch.state(first).reason == "value")
+        watch.follow(second, "v1")
+        eventually(lambda: watch.state(second).reason == f"it is {then}")
+
+
 def test_secrets_are_not_read(room: Room, audit: Audit) -> None:
     key = room.apply(objects.secret("token", data={"token": "swordfish"}))
     mark = audit.mark()
@@ -268,6 +294,7 @@ def test_what_is_waited_for_is_told(room: Room) -> None:
     with room.watch() as watch:
         for key in keys:
             watch.follow(key, "v1")
+        eventually(lambda: watch.state(keys[0]).reason.startswith("0 of 1 replicas available"))
         watch.wait(keys, 2.6, lines.append)
     assert lines[0].startswith(f"waiting for 5 of 5 objects, 2 s: Deployment {room.namespace}/app-0 (0 of 1 replicas")
     assert lines[0].endswith(", and 2 more")

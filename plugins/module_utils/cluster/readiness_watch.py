@@ -61,6 +61,7 @@ class _Followed:
     :ivar first: what it was called first.
     :ivar judged: what it was called last, and ``since`` when; ``readiness`` is what becomes of that with time.
     :ivar again: see ``Readiness``.
+    :ivar overtaken: since the last look began, the watch told something that only another look can make sure of.
     """
 
     place: _Place
@@ -73,6 +74,7 @@ class _Followed:
     judged: Readiness = _UNSEEN
     since: float = 0.0
     again: float = math.inf
+    overtaken: bool = False
 
     @property
     def settled(self) -> bool:
@@ -239,9 +241,10 @@ class ReadinessWatch:
                 first = min(free.values(), key=lambda one: one.due, default=None)
                 if first is not None and first.due <= now:
                     self._looked_at.add(first.place)
-                    return first.place, {
-                        key: one for key, one in free.items() if one.place == first.place and one.due <= now
-                    }
+                    due = {key: one for key, one in free.items() if one.place == first.place and one.due <= now}
+                    for one in due.values():
+                        one.overtaken = False
+                    return first.place, due
                 self._changed.wait(min(_IDLE, first.due - now) if first else _IDLE)
         return None
 
@@ -329,7 +332,7 @@ class ReadinessWatch:
                 if followed.settled:
                     followed.due = math.inf
                     continue
-                watched = key in labelled and place in self._watches
+                watched = key in labelled and place in self._watches and not followed.overtaken
                 pause = _WATCH_SECONDS if watched else max(followed.pause, look.pause)
                 followed.due = now + min(pause, followed.again)
                 followed.pause = min(followed.pause * 1.5, _LONGEST_PAUSE)
@@ -383,13 +386,12 @@ class ReadinessWatch:
         key = key_of(manifest)
         with self._changed:
             followed = self._followed.get(key)
-            relevant = followed is not None and followed.place == place and followed.seen and not followed.settled
+            relevant = followed is not None and followed.place == place and not followed.settled
             if followed is None or not relevant:
-                # Also what happened before it was looked at: that may be from before it was applied.
                 return self._awaits(place)
-            if event.get("type") == "DELETED":
-                # It is gone, or has only lost its label.
-                followed.due = 0.0
+            if not followed.seen or event.get("type") == "DELETED":
+                # The one may be from before it was applied; the other may mean that it has only lost its label.
+                followed.due, followed.overtaken = 0.0, True
                 self._changed.notify_all()
                 return True
         readiness = self._judged(manifest)
