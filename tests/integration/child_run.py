@@ -10,7 +10,7 @@ import threading
 from dataclasses import dataclass
 from functools import cache
 from multiprocessing import forkserver
-from multiprocessing.connection import Connection
+from multiprocessing.connection import Connection, wait
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +23,8 @@ from tests.integration.story import Story
 # Not forked from the process of the tests, in which threads run.
 _processes = multiprocessing.get_context("forkserver")
 _processes.set_forkserver_preload([__name__])
+# A start reads the exit codes of all children; of two threads that read the same one, the second makes it 255.
+_exit_codes = threading.Lock()
 
 SECONDS_AT_MOST = 300
 
@@ -60,16 +62,19 @@ class ChildRuns:
 
         :param patience: seconds for which a failing request is repeated.
         """
-        _prepare()
         receiver, sender = _processes.Pipe(duplex=False)
         arguments = (sender, story, kubeconfig, self.runtime, deadly, patience)
         child = _processes.Process(target=_sync, args=arguments)
-        child.start()
+        with _exit_codes:
+            _prepare()
+            child.start()
         sender.close()
-        child.join(SECONDS_AT_MOST)
-        if child.exitcode == -signal.SIGKILL:
+        wait([child.sentinel], SECONDS_AT_MOST)
+        with _exit_codes:
+            code = child.exitcode
+        if code == -signal.SIGKILL:
             return Ended(killed=True)
-        assert child.exitcode == 0, f"exit code {child.exitcode}"
+        assert code == 0, f"exit code {code}"
         ended: Ended = receiver.recv()
         return ended
 

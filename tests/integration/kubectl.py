@@ -48,12 +48,14 @@ class Kubectl:
         """All objects of these kinds by title, ``Kind namespace/name``.
 
         Without namespaces that are being deleted and what is in them: other tests left them to end in their own time.
+        And without the certificate that the cluster puts into each new namespace when it gets to it.
         """
         asked = ",".join(dict.fromkeys(["namespaces", *kinds]))
         found: list[Object] = json.loads(self.run("get", asked, "--all-namespaces", "--output=json"))["items"]
         spaces = {each["metadata"]["name"]: each for each in found if each["kind"] == "Namespace"}
         leaving = {name for name, each in spaces.items() if "deletionTimestamp" in each["metadata"]}
         wanted = [each for each in found if each["kind"] != "Namespace" or "namespaces" in kinds]
+        wanted = [each for each in wanted if each["metadata"]["name"] != "kube-root-ca.crt"]
         return {title(each): each for each in wanted if _namespace_of(each) not in leaving}
 
     def list(self, kind: str, selector: str = "", namespace: str | None = None) -> Sequence[Object]:

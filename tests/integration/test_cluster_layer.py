@@ -262,7 +262,14 @@ def test_a_token_that_ends_midway_is_renewed_by_its_login_program(
     access = AccessOptions(kubeconfig=str(tmp_path / "kubeconfig"))
     robot = Client(resolve(access), on_unauthorized=lambda _refused: resolve(access))
     path = f"/api/v1/namespaces/{namespace}/configmaps"
-    eventually(lambda: robot.get(path).status, lambda status: status == 200)
+
+    def status() -> int:
+        try:
+            return robot.get(path).status
+        except ApiError as error:
+            return error.status
+
+    eventually(status, lambda found: found == 200)
     issue("second")
     client.delete(first, query={"propagationPolicy": "Background"})
 

@@ -188,21 +188,25 @@ def test_a_sync_that_loses_its_lock_writes_no_more(
         """Every write takes a while; at the fifteenth the lock is somebody else's, and no write succeeds any more."""
 
         def __call__(self, asked: Asked) -> Fault:
-            super().__call__(asked)
             if self.reached.is_set() and "/leases/" in asked.path:
                 looked_after.append(time.monotonic())
             if not asked.writes or "/configmaps/" not in asked.path:
                 return "none"
+            super().__call__(asked)
             if not self.reached.is_set():
                 return "delay"
             tried_after.append((asked.path, time.monotonic()))
             return "503" if asked.number % 2 else "reset before"
 
     mark = audit.mark()
-    proxy.plan = stolen = Stolen(15)
+    proxy.plan = Stolen(15)
+
+    def is_repeating() -> bool:
+        paths = [path for path, _when in tried_after]
+        return len(paths) > len(set(paths))
 
     def steal() -> None:
-        assert stolen.reached.wait(60)
+        wait_until(is_repeating, "a write is repeated", 60)
         taken = '{"spec": {"holderIdentity": "a thief"}}'
         kubectl.run("patch", lease, "--namespace", "rendimiento-system", "--type=merge", "--patch", taken)
 
@@ -216,7 +220,6 @@ def test_a_sync_that_loses_its_lock_writes_no_more(
     )
     # A renewal that is refused, two looks at why; then the run ends, and looks before it would give the lock back.
     *_, noticed, _end, _release = looked_after
-    assert len(tried_after) > len({path for path, _when in tried_after}), "nothing was repeated before"
     assert max(when for _path, when in tried_after) < noticed + 3
     left = kubectl.find("lease", "addon-faults-lost-lock", "rendimiento-system")
     assert left and left["spec"]["holderIdentity"] == "a thief"

@@ -259,7 +259,12 @@ def ends(bootstrapped: Cluster, kubectl: Kubectl, tmp_path_factory: pytest.TempP
     stage.addon("going-deleted", job_that("hang", "hangs"), wait=1)
     first = stage.sync()
     kubectl.run("--namespace", "going-deleted", "delete", "job", "hangs")
-    again, last = stage.sync(), stage.sync()
+
+    def once_more() -> Runs:
+        wait_until(lambda: not kubectl.list("jobs", namespace="going-failing"), "what has ended is gone")
+        return stage.sync()
+
+    again, last = once_more(), once_more()
     return Ends(first, again, last, runs_of(kubectl, "going-failing"))
 
 

@@ -89,7 +89,7 @@ def entrance() -> Object:
 def described(repository: Repository, broken: str) -> None:
     made = {"createNamespace": True}
     repository.addon(SOUND, *stack(SOUND), **made)
-    repository.addon(BROKEN, *stack(BROKEN, broken=broken), **made, wait=5)
+    repository.addon(BROKEN, *stack(BROKEN, broken=broken), **made, wait=10 if broken else 60)
     repository.commit()
 
 

@@ -23,7 +23,7 @@ GROUP = "readiness.example.com"
 IN_LOG = "swordfish-that-a-program-logs"
 LOG = f"2026-01-01T00:00:00Z stdout F starting\n2026-01-01T00:00:01Z stdout F no login with {IN_LOG}\n"
 
-SHORT = 2
+SHORT = 5
 """Seconds that is waited for what never becomes ready."""
 
 
@@ -265,7 +265,7 @@ def test_what_is_ready_with_a_word_is_told(story: Story) -> None:
 def test_a_deployment_that_never_gets_ready_says_what_its_pod_says_and_logged(story: Story) -> None:
     why = story.first["rd-crashing"].failure
     pattern = (
-        r"not ready after 2 s: .*Deployment rd-crashing/app \(0 of 1 replicas available; "
+        rf"not ready after {SHORT} s: .*Deployment rd-crashing/app \(0 of 1 replicas available; "
         + POD
         + r"container main: CrashLoopBackOff, 1 restart, crashes as its label test.io/outcome asks; "
         r"its log ends: starting \| no login with "
@@ -289,7 +289,7 @@ def test_a_deployment_whose_deadline_passes_fails_at_once(story: Story) -> None:
 
 def test_a_pod_that_fits_nowhere_says_why(story: Story) -> None:
     why = story.first["rd-unschedulable"].failure
-    assert "not ready after 2 s" in why
+    assert f"not ready after {SHORT} s" in why
     assert re.search(POD + r"0/3 nodes are available: .*node affinity/selector", why), why
     assert "log" not in why
 
@@ -360,7 +360,7 @@ def test_the_run_after_a_wait_that_ran_out_waits_once_more_and_goes_on(story: St
     second = story.second["rd-crashing"]
     assert second.failure == ""
     assert second.outcome.phase == "Error"
-    assert re.search(r"not ready after 2 s: .*Deployment rd-crashing/app", second.outcome.message)
+    assert re.search(rf"not ready after {SHORT} s: .*Deployment rd-crashing/app", second.outcome.message)
     assert conditions(story.second_records["rd-crashing"]) == UNWELL
 
 

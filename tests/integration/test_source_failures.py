@@ -170,6 +170,9 @@ def test_a_run_killed_while_it_fills_the_cache_leaves_nothing_bad(scene: Scene, 
         run = scene.playbooks.start("sync", scene.variables(only=names) | {"ansible_check_mode": True})
         while run.poll() is None and not charts.requests and len(scene.programs.calls()) == 0:
             time.sleep(0.005)
+        if run.returncode == 0 and delay:
+            # Those before it got far enough to fill the cache.
+            break
         time.sleep(delay)
         os.killpg(run.pid, signal.SIGKILL)
         run.wait()

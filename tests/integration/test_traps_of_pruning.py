@@ -219,12 +219,12 @@ def story(bootstrapped: Cluster, kubectl: Kubectl, audit: Audit, tmp_path_factor
     kubectl.run("patch", "radd", "trap-27", "--subresource=status", "--type=merge", f"--patch={patch}")
 
     leaving("leaving-kinds", *kinds)
-    for name in ("trap-24", "trap-25", "trap-27", "leaving-owned", "leaving-partly", "leaving-again", "leaving-place"):
+    for name in ("trap-24", "trap-27", "leaving-owned", "leaving-partly", "leaving-place"):
         leaving(name)
     with_service = {"spec": {"service": {"name": "answers", "namespace": "leaving-api"}, "insecureSkipTLSVerify": True}}
     kubectl.merge("apiservice", f"v1.{API}", with_service)
     wait_until(lambda: is_away(kubectl), "nobody answers the API")
-    for name in ("leaving-api", "leaving-plain"):
+    for name in ("trap-25", "leaving-again", "leaving-api", "leaving-plain"):
         leaving(name, wait=60)
     leaving("trap-26", scaler("v2"))
     for name in ("leaving-order", "leaving-data"):
@@ -244,6 +244,7 @@ def story(bootstrapped: Cluster, kubectl: Kubectl, audit: Audit, tmp_path_factor
     hold(kubectl, "configmap", "there", "leaving-doomed")
     kubectl.run("delete", "validatingadmissionpolicybinding", REFUSING)
     wait_until(lambda: kubectl.find("namespace", "leaving-doomed") is None, "the namespace is gone", seconds=60)
+    leaving("leaving-order", wait=60, **needing)
     mark = audit.mark()
     free = stage.sync()
     return Story(stage, preview, stuck, states, asked, again, asked_again, free, audit.since(mark))
