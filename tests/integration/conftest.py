@@ -25,6 +25,9 @@ from tests.integration.story import Story
 TAKE_MINUTES = ("test_hundred_syncs.py", "test_plan_equals_apply.py", "test_module_targets.py")
 """Begun first, so that no worker waits for the other one at the end."""
 
+OF_ALL_FILES = re.compile("rendimiento|story-undisturbed")
+"""In the names of what the fixtures here make."""
+
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=lambda item: item.path.name not in TAKE_MINUTES)
@@ -39,6 +42,29 @@ def no_secret_is_told(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None
     yield
     found = list(traces(tmp_path_factory.getbasetemp()))
     assert not found, "secret values were told:\n" + "\n".join(found[:20])
+
+
+@pytest.fixture(scope="module", autouse=True)
+def names_are_its_own(
+    request: pytest.FixtureRequest, audit: Audit, tmp_path_factory: pytest.TempPathFactory, worker_id: str
+) -> Iterator[None]:
+    """After a file: no other one wrote an add-on, a namespace or a kind of the same name, on whichever worker.
+
+    Which files meet on a cluster differs from run to run, so that such a clash would fail only now and then.
+    """
+    mark = audit.mark()
+    yield
+    base = tmp_path_factory.getbasetemp()
+    claims = (base if worker_id == "master" else base.parent) / "names"
+    clashes = {}
+    for write in audit.since(mark).writes:
+        named = write.on_record or write.resource in ("namespaces", "customresourcedefinitions")
+        if named and write.name and write.code < 300 and not OF_ALL_FILES.search(write.name):
+            claim = claims / write.resource / write.name
+            (claim / request.path.name).mkdir(parents=True, exist_ok=True)
+            if len(files := sorted(path.name for path in claim.iterdir())) > 1:
+                clashes[f"{write.resource}/{write.name}"] = files
+    assert not clashes, f"test files share names: {clashes}"
 
 
 @pytest.fixture(scope="session")

@@ -229,7 +229,7 @@ def conflicts(new_bench: Callable[[str], Bench], kubectl: Kubectl) -> Conflicts:
         bench.repository.addon("equal", config_map("equal", data={"mapRoles": "A"}), **fields)
         other = make(config_map("other", data={"mapRoles": "B"}))
         bench.repository.addon(
-            "contested", other, make(secret("hidden", data={"password": "swordfish-of-ours"})),
+            "disputed", other, make(secret("hidden", data={"password": "swordfish-of-ours"})),
             config_map("equal-beside"), config_map("new"), **fields, allowAdoptChanges=allow,
         )  # fmt: skip
         bench.repository.addon(
@@ -263,11 +263,11 @@ def test_b28_the_same_value_is_shared_and_adopted(conflicts: Conflicts) -> None:
 
 def test_b28_another_value_is_a_conflict_with_path_both_values_and_manager(conflicts: Conflicts) -> None:
     for run in (conflicts.preview, conflicts.run):
-        item = run["contested"].item("ConfigMap conflicts/other")
+        item = run["disputed"].item("ConfigMap conflicts/other")
         assert (item.action, item.verdict) == ("update", "verified")
         assert {"-  mapRoles: A", "+  mapRoles: B"} <= set(item.unified().splitlines())
-        assert run["contested"].lines("ConfigMap conflicts/other") == ["takes .data.mapRoles from lambda"]
-        gate, reason = run["contested"].gate
+        assert run["disputed"].lines("ConfigMap conflicts/other") == ["takes .data.mapRoles from lambda"]
+        gate, reason = run["disputed"].gate
         assert gate == "adoption"
         assert "ConfigMap conflicts/other (.data.mapRoles from lambda)" in reason
         assert "Secret conflicts/hidden (.data.password from lambda)" in reason
@@ -275,20 +275,20 @@ def test_b28_another_value_is_a_conflict_with_path_both_values_and_manager(confl
 
 
 def test_b28_the_values_of_a_secret_are_hidden(conflicts: Conflicts) -> None:
-    shown = conflicts.preview["contested"].item("Secret conflicts/hidden").unified()
+    shown = conflicts.preview["disputed"].item("Secret conflicts/hidden").unified()
     assert shown.count("password: <secret ") == 2
     assert "swordfish" not in shown
 
 
 def test_b28_nothing_is_written_even_if_changes_are_allowed(conflicts: Conflicts) -> None:
-    assert conflicts.run["contested"].outcome.phase == "Blocked"
+    assert conflicts.run["disputed"].outcome.phase == "Blocked"
     assert conflicts.refused["ConfigMap conflicts/other"]["data"] == {"mapRoles": "A", "other": "x"}
     assert "ConfigMap conflicts/new" not in conflicts.refused
     assert OWNER not in conflicts.refused["ConfigMap conflicts/equal-beside"]["metadata"].get("labels", {})
 
 
 def test_b28_what_is_asked_for_needs_no_leave_and_what_is_new_beside_it_does(conflicts: Conflicts) -> None:
-    gate, reason = conflicts.asked["contested"].gate
+    gate, reason = conflicts.asked["disputed"].gate
     assert gate == "adoption"
     assert "ConfigMap conflicts/new" in reason
     assert "conflicts/other" not in reason
@@ -298,7 +298,7 @@ def test_b28_what_is_asked_for_needs_no_leave_and_what_is_new_beside_it_does(con
 
 
 def test_b28_with_leave_what_is_asked_for_is_taken_and_nothing_beside_it(conflicts: Conflicts) -> None:
-    run = conflicts.allowed["contested"]
+    run = conflicts.allowed["disputed"]
     assert run.outcome.phase == "Synced", run.gate
     assert run.lines("ConfigMap conflicts/other") == ["takes .data.mapRoles from lambda"]
     assert conflicts.taken["ConfigMap conflicts/other"]["data"] == {"mapRoles": "B", "other": "x"}

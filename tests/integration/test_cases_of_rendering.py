@@ -459,7 +459,7 @@ def test_b07_objects_are_pruned_where_they_are(story: Story) -> None:
 def test_b07_the_namespace_of_the_context_is_never_used(story: Story) -> None:
     for observed in (story.first, story.second, story.removed):
         used = [each for each in observed.objects if " b07-other/" in each]
-        assert used == ["ConfigMap b07-other/kube-root-ca.crt"]
+        assert used == []
     assert not [request for request in story.first.requests if request.namespace == "b07-other"]
 
 

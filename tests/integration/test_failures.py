@@ -36,7 +36,7 @@ def story(new_scene: Callable[[str], Scene]) -> Story:
     repository.addon("broken", no_selector, config_map("fine"), createNamespace=True)
     repository.addon("needs-broken", config_map("waits"), createNamespace=True, dependsOn=["broken"])
     repository.addon("needs-both", config_map("waits"), createNamespace=True, dependsOn=["needs-broken"])
-    repository.addon("early", custom("nobody.test", "Widget", "one", size=1), config_map("fine"), createNamespace=True)
+    repository.addon("hasty", custom("nobody.test", "Widget", "one", size=1), config_map("fine"), createNamespace=True)
     repository.addon("unready", stuck, createNamespace=True, wait=1)
     repository.addon("patient", stuck, createNamespace=True, wait=0)
     repository.addon("careful", config_map("old"), createNamespace=True)
@@ -44,7 +44,7 @@ def story(new_scene: Callable[[str], Scene]) -> Story:
     broken = scene.observe()
 
     repository.addon("broken", deployment("bad"), config_map("fine"), createNamespace=True)
-    repository.addon("early", config_map("fine"), createNamespace=True)
+    repository.addon("hasty", config_map("fine"), createNamespace=True)
     repository.addon("unready", deployment("stuck"), createNamespace=True, wait=60)
     changed = config_map("old", data={"key": "new value"})
     repository.addon("careful", changed, config_map("new"), wrong_type, createNamespace=True)
@@ -81,12 +81,12 @@ def test_mended_it_catches_up_with_its_dependents(story: Story) -> None:
 
 
 def test_a_kind_that_is_not_served(story: Story) -> None:
-    assert story.broken.result.phases["early"] == "Error"
-    why = story.broken.result.why("early")
+    assert story.broken.result.phases["hasty"] == "Error"
+    why = story.broken.result.why("hasty")
     # Nothing tells whether an unknown kind lives in namespaces, so the object is named without one.
     assert "Widget one: Widget of nobody.test/v1 is not served" in why
     assert "dependsOn" in why, "the message has to say what to do"
-    assert story.mended.result.phases["early"] == "Synced"
+    assert story.mended.result.phases["hasty"] == "Synced"
 
 
 def test_what_is_not_ready_in_time_is_an_error(story: Story) -> None:

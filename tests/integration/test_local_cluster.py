@@ -30,6 +30,11 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     made.down()
 
 
+@pytest.fixture(scope="module")
+def names_are_its_own() -> None:
+    """Nothing to check: no other file uses this cluster."""
+
+
 def kubectl(
     cluster: Cluster, *arguments: str, user: str = "admin", text: str | None = None
 ) -> subprocess.CompletedProcess[str]:

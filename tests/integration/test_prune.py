@@ -39,9 +39,9 @@ def story(new_scene: Callable[[str], Scene], kubectl: Kubectl) -> Story:
     )
     repository.addon("mass", stays, *MANY, createNamespace=True)
     repository.addon("modest", stays, *MANY[:3], createNamespace=True, maxDelete=2)
-    repository.addon("emptied", config_map("data"), namespace="sources", createNamespace=True)
-    repository.addon("blank", config_map("data-of-blank"), namespace="sources", dependsOn=["emptied"])
-    repository.addon("vanished", config_map("data-of-vanished"), namespace="sources", dependsOn=["emptied"])
+    repository.addon("emptied", config_map("data"), namespace="emptied", createNamespace=True)
+    repository.addon("blank", config_map("data-of-blank"), namespace="emptied", dependsOn=["emptied"])
+    repository.addon("vanished", config_map("data-of-vanished"), namespace="emptied", dependsOn=["emptied"])
     repository.commit()
     first = scene.observe()
 
@@ -55,12 +55,12 @@ def story(new_scene: Callable[[str], Scene], kubectl: Kubectl) -> Story:
         repository.addon(name, stays, createNamespace=True)
     repository.addon("hoarder", stays, createNamespace=True, prune=False)
     repository.addon("modest", stays, createNamespace=True, maxDelete=2)
-    repository.define("emptied", namespace="sources")
+    repository.define("emptied", namespace="emptied")
     repository.write("emptied/objects.yaml", "# nothing left\n")
-    repository.define("blank", namespace="sources")
+    repository.define("blank", namespace="emptied")
     repository.remove("blank/objects.yaml")
     repository.write("blank/README.md", "Nothing here yet.\n")
-    repository.define("vanished", namespace="sources")
+    repository.define("vanished", namespace="emptied")
     repository.remove("vanished")
     repository.commit()
     preview = scene.observe(check=True, diff=True)
@@ -69,7 +69,7 @@ def story(new_scene: Callable[[str], Scene], kubectl: Kubectl) -> Story:
     repository.define("hoarder", createNamespace=True, prune=True)
     repository.define("mass", createNamespace=True, maxDelete=12)
     for name in ("emptied", "blank", "vanished"):
-        repository.define(name, namespace="sources", suspend=True)
+        repository.define(name, namespace="emptied", suspend=True)
     repository.commit()
     return Story(first, preview, second, scene.observe())
 
@@ -160,5 +160,5 @@ def test_max_delete_is_a_limit_also_for_few(story: Story) -> None:
 def test_a_source_that_is_empty_or_gone_prunes_nothing(story: Story, name: str, left: str, why: str) -> None:
     story.second.result.failed()
     assert why in story.second.result.why(name)
-    assert f"ConfigMap sources/{left}" in story.third.objects
-    assert f"ConfigMap sources/{left}" in inventory(story.third.records[name])
+    assert f"ConfigMap emptied/{left}" in story.third.objects
+    assert f"ConfigMap emptied/{left}" in inventory(story.third.records[name])

@@ -145,7 +145,7 @@ def test_a_part_that_is_refused_half_way_holds_back_what_needs_it_and_nothing_el
     assert held_back == {"ConfigMap b45-stack/child": waits, "ConfigMap b45-stack/grandchild": waits}
     assert all(f"{title} ({waits})" in run.outcome.error for title in held_back)
     there = {title.rpartition("/")[2] for title in story.live if title.startswith("ConfigMap b45-stack/")}
-    assert there - {"kube-root-ca.crt"} == {"base", "beside", "leaves"}
+    assert there == {"base", "beside", "leaves"}
     assert story.live["ConfigMap b45-stack/base"]["data"] == {"key": "other"}
 
 

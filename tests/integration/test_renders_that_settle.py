@@ -134,9 +134,9 @@ def story(new_scene: Callable[[str], Scene], kubectl: Kubectl) -> Story:
     kinds = {
         "crds/things.yaml": [custom_kind(GROUP, "Settled")],
         "templates/thing.yaml": [custom(GROUP, "Settled", "thing", size=1)],
-        "templates/found.yaml": FOUND.replace("NAME", "brings-kinds"),
+        "templates/found.yaml": FOUND.replace("NAME", "own-kinds"),
     }
-    _chart(scene, "brings-kinds", kinds)
+    _chart(scene, "own-kinds", kinds)
     scene.repository.commit()
     first = observe()
     preview = observe(check=True, diff=True)
@@ -212,7 +212,7 @@ def generations(run: Observed) -> dict[str, int]:
 
 
 def test_everything_is_synced(story: Story) -> None:
-    expected = dict.fromkeys(("settled-registry", "settled-dashboard", "brings-kinds"), "Synced")
+    expected = dict.fromkeys(("settled-registry", "settled-dashboard", "own-kinds"), "Synced")
     for run in (story.first, story.second, story.third, story.changed):
         assert run.result.succeeded().phases == expected
 
@@ -285,7 +285,7 @@ def test_trap_04_objects_that_live_are_in_the_way_of_no_render(story: Story) -> 
 def test_trap_05_a_chart_whose_kinds_are_missing_is_rendered_without_lookup(story: Story) -> None:
     output = " ".join(story.first.result.output.split())
     assert f"{WITHOUT}: it does not serve Settled of {GROUP}/v1" in output
-    found = [run.objects[f"ConfigMap {NAMESPACE}/brings-kinds"]["data"]["found"] for run in (story.first, story.second)]
+    found = [run.objects[f"ConfigMap {NAMESPACE}/own-kinds"]["data"]["found"] for run in (story.first, story.second)]
     assert found[0] == "0"
     assert int(found[1]) > 0
 

@@ -87,8 +87,8 @@ def story(new_scene: Callable[[str], Scene], charts: ChartRepository) -> Story:
         "no-such-folder": ({"git": {"path": "nowhere"}},
             "<file>: git.path: nowhere: commit <commit> has no such folder"),
     }  # fmt: skip
-    common = {"namespace": "failing", "dependsOn": ["sound"]}
-    repository.addon("sound", config_map("sound"), namespace="failing", createNamespace=True)
+    common = {"namespace": "failing", "dependsOn": ["intact"]}
+    repository.addon("intact", config_map("intact"), namespace="failing", createNamespace=True)
     for name in broken:
         repository.addon(name, config_map(name), **common)
     repository.commit("all is well")
@@ -105,7 +105,7 @@ def story(new_scene: Callable[[str], Scene], charts: ChartRepository) -> Story:
     repository.write("bad-patch/a.yaml", [config_map("bad-patch")])
     remote = {"resources": ["https://example.com/bases/of-somebody?ref=main"]}
     repository.write("remote-base/kustomization.yaml", [remote])
-    repository.addon("sound", config_map("sound", data={"changed": "yes"}), namespace="failing", createNamespace=True)
+    repository.addon("intact", config_map("intact", data={"changed": "yes"}), namespace="failing", createNamespace=True)
     commit = repository.commit("all but one are broken")
     story.bad = scene.observe(program_seconds=20)
     facts = {"<url>": charts.url, "<commit>": commit[:12], "<version>": cluster_version(story.bad)}
@@ -131,8 +131,8 @@ def test_each_is_one_line_that_names_place_and_cure(story: Story) -> None:
 
 def test_the_others_go_on(story: Story) -> None:
     assert story.bad
-    assert story.bad.result.phases["sound"] == "Synced"
-    assert story.bad.objects["ConfigMap failing/sound"]["data"] == {"changed": "yes"}
+    assert story.bad.result.phases["intact"] == "Synced"
+    assert story.bad.objects["ConfigMap failing/intact"]["data"] == {"changed": "yes"}
 
 
 def test_nothing_is_removed_or_changed(story: Story) -> None:

@@ -14,7 +14,7 @@ from tests.chart_repository import ChartRepository
 from tests.integration.objects import config_map, custom, custom_kind
 from tests.integration.scene import Observed, Scene
 
-ADDONS = ("asks-for-everything", "brings-kinds", "from-folder", "kustomized", "needs-kinds", "plain")
+ADDONS = ("asks-for-everything", "brings-kinds", "from-folder", "overlaid", "needs-kinds", "plain-yaml")
 GROUP = "sources.example.com"
 
 FACTS = """
@@ -76,7 +76,7 @@ def story(new_scene: Callable[[str], Scene], charts: ChartRepository, bootstrapp
     needs = {**chart, "chart": "needs-kinds", "version": "1.0.0"}
     repository.define("needs-kinds", **common, helm=needs, dependsOn=["brings-kinds"], releaseName="other-name")
     everything = {**chart, "chart": "asks-for-everything", "version": "0.1.0"}
-    repository.define("asks-for-everything", **common, helm=everything, dependsOn=["brings-kinds", "plain"])
+    repository.define("asks-for-everything", **common, helm=everything, dependsOn=["brings-kinds", "plain-yaml"])
     repository.write("folder/Chart.yaml", "apiVersion: v2\nname: folder\nversion: 0.0.1\n")
     repository.write("folder/templates/facts.yaml", FACTS.format(name="folder"))
     repository.write("folder/common.yaml", "colour: common\n")
@@ -87,9 +87,9 @@ def story(new_scene: Callable[[str], Scene], charts: ChartRepository, bootstrapp
     repository.write("kustomized/base/objects.yaml", [config_map("based")])
     repository.write("kustomized/overlays/prod/kustomization.yaml", [OVERLAY])
     overlay = {"path": "kustomized/overlays/prod"}
-    repository.define("kustomized", namespace="sources", dependsOn=["brings-kinds"], git=overlay)
+    repository.define("overlaid", namespace="sources", dependsOn=["brings-kinds"], git=overlay)
     kinds = custom_kind("others.example.com", "Other")
-    repository.addon("plain", kinds, namespace="sources", dependsOn=["brings-kinds"])
+    repository.addon("plain-yaml", kinds, namespace="sources", dependsOn=["brings-kinds"])
     repository.commit("the add-ons")
 
     calls, runs = {}, {}
@@ -184,7 +184,7 @@ def test_records_say_what_was_rendered(story: Story) -> None:
         "asks-for-everything": "asks-for-everything-0.1.0",
         "brings-kinds": "brings-kinds-1.2.3",
         "needs-kinds": "needs-kinds-1.0.0",
-        **dict.fromkeys(("from-folder", "kustomized", "plain"), commit),
+        **dict.fromkeys(("from-folder", "overlaid", "plain-yaml"), commit),
     }
 
 

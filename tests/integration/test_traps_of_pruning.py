@@ -181,8 +181,8 @@ def story(bootstrapped: Cluster, kubectl: Kubectl, audit: Audit, tmp_path_factor
     leaving("leaving-kinds", *kinds)
     leaving("trap-24", custom_kind("trap-24.example.com", "Own"))
     leaving("trap-25", claiming("store"), volume("trap-25"), volume_claim("data", volume="trap-25"), wait=60)
-    leaving("trap-26", scaler("v1"), mover)
-    leaving("trap-27")
+    leaving("left-26", scaler("v1"), mover)
+    leaving("left-27")
     needing = {"dependsOn": ["leaving-kinds"]}
     ordered = [custom(GROUP, "Database", "d", size=1), *operator("leaving-order"), job("worked")]
     leaving("leaving-order", *ordered, wait=60, **needing)
@@ -213,20 +213,20 @@ def story(bootstrapped: Cluster, kubectl: Kubectl, audit: Audit, tmp_path_factor
     hold(kubectl, "configmap", "there", "leaving-doomed", HOLD)
     kubectl.run("delete", "namespace", "leaving-doomed", "--wait=false")
     kubectl.run("apply", "--server-side", "--force-conflicts", "-f", "-", text=json.dumps(two_versions("v1")))
-    record = kubectl.record("trap-27")["status"]["objects"]
+    record = kubectl.record("left-27")["status"]["objects"]
     old = {"group": "policy", "version": "v1beta1", "kind": "PodSecurityPolicy", "name": "old", "state": "applied"}
     patch = json.dumps({"status": {"objects": [*record, {**old, "uid": "1"}]}})
-    kubectl.run("patch", "radd", "trap-27", "--subresource=status", "--type=merge", f"--patch={patch}")
+    kubectl.run("patch", "radd", "left-27", "--subresource=status", "--type=merge", f"--patch={patch}")
 
     leaving("leaving-kinds", *kinds)
-    for name in ("trap-24", "trap-27", "leaving-owned", "leaving-partly", "leaving-place"):
+    for name in ("trap-24", "left-27", "leaving-owned", "leaving-partly", "leaving-place"):
         leaving(name)
     with_service = {"spec": {"service": {"name": "answers", "namespace": "leaving-api"}, "insecureSkipTLSVerify": True}}
     kubectl.merge("apiservice", f"v1.{API}", with_service)
     wait_until(lambda: is_away(kubectl), "nobody answers the API")
     for name in ("trap-25", "leaving-again", "leaving-api", "leaving-plain"):
         leaving(name, wait=60)
-    leaving("trap-26", scaler("v2"))
+    leaving("left-26", scaler("v2"))
     for name in ("leaving-order", "leaving-data"):
         leaving(name, **needing)
     preview = stage.preview()
@@ -286,20 +286,20 @@ def test_trap_25_so_do_those_that_a_stateful_set_made(story: Story, kubectl: Kub
 
 
 def test_trap_26_another_api_version_is_the_same_object(story: Story, kubectl: Kubectl) -> None:
-    all_synced(story.stuck, ["trap-26"])
-    assert "HorizontalPodAutoscaler trap-26/moves" not in pruned(story.stuck["trap-26"])
-    assert kubectl.find("hpa", "moves", "trap-26")
+    all_synced(story.stuck, ["left-26"])
+    assert "HorizontalPodAutoscaler left-26/moves" not in pruned(story.stuck["left-26"])
+    assert kubectl.find("hpa", "moves", "left-26")
 
 
 def test_trap_26_a_version_that_is_not_served_any_more_is_not_gone(story: Story, kubectl: Kubectl) -> None:
-    assert pruned(story.stuck["trap-26"]) == ["Mover trap-26/m"]
-    assert kubectl.find("mover.moving.example.com", "m", "trap-26") is None
+    assert pruned(story.stuck["left-26"]) == ["Mover left-26/m"]
+    assert kubectl.find("mover.moving.example.com", "m", "left-26") is None
 
 
 def test_trap_27_a_kind_that_no_longer_exists_is_let_go_of_with_a_note(story: Story) -> None:
-    all_synced(story.stuck, ["trap-27"])
-    assert story.stuck["trap-27"].outcome.notes == ["PodSecurityPolicy old: its kind is not served any more"]
-    assert "PodSecurityPolicy old" not in story.states["trap-27"]
+    all_synced(story.stuck, ["left-27"])
+    assert story.stuck["left-27"].outcome.notes == ["PodSecurityPolicy old: its kind is not served any more"]
+    assert "PodSecurityPolicy old" not in story.states["left-27"]
 
 
 def test_what_is_held_is_told_with_its_finalizer_and_what_waits_for_it(story: Story) -> None:

@@ -125,7 +125,7 @@ class Upgrades:
 
 @pytest.fixture(scope="module")
 def upgrades(bootstrapped: Cluster, kubectl: Kubectl, tmp_path_factory: pytest.TempPathFactory) -> Upgrades:
-    stage = Stage.of(tmp_path_factory.mktemp("upgrades"), "upgrades", bootstrapped, kubectl)
+    stage = Stage.of(tmp_path_factory.mktemp("upgrades"), "traps-of-upgrades", bootstrapped, kubectl)
     made: dict[str, Any] = {"createNamespace": True, "wait": 0}
     kinds = {name: custom_kind(OTHER_GROUP, name) for name in ("MovedOne", "GoneOne", "KeptOne")}
     kubectl.create(in_versions(kinds["MovedOne"], "v1beta1", "v1"), kinds["GoneOne"])
