@@ -10,6 +10,7 @@ action_groups:
     - addon_bootstrap
     - addon_definitions
     - addon_diff
+    - addon_hooks
     - addon_prune
     - addon_render
     - addon_status

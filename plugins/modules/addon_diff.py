@@ -109,7 +109,7 @@ digest:
 gate:
   description:
     - What holds the plan back, empty when nothing does.
-    - V(refused) when an object is blocked or unknown, V(hooks) when there are hooks that this version can't run,
+    - V(refused) when an object is blocked or unknown, or a hook can't run,
       V(adoption) when it would take over what already runs, V(manual-sync) when changes wait for a sync request.
   returned: always, V(null) when the module fails
   type: str
@@ -125,6 +125,24 @@ replanned:
   returned: always, V(null) when the module fails
   type: str
   sample: postgres-operator, which it depends on, changed in this run
+hooks:
+  description: The hooks that a sync would run, in their order. Not those that succeeded in an earlier try.
+  returned: always, V(null) when the module fails
+  type: list
+  elements: dict
+  sample:
+    - name: Job monitoring/migrate
+      event: pre-upgrade
+pre_event:
+  description: The event for M(rendimiento.addons.addon_hooks) before the objects, empty when nothing is due then.
+  returned: always, V(null) when the module fails
+  type: str
+  sample: pre-upgrade
+post_event:
+  description: The same after the objects.
+  returned: always, V(null) when the module fails
+  type: str
+  sample: ""
 layers:
   description:
     - In which order everything that the add-on has is applied when all of it is. What is in one layer is applied at the

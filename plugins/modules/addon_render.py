@@ -21,7 +21,7 @@ description:
     C(.json) file is read, in the order of their paths, and nothing in them is ever taken as a template.
   - C(patches) of the definition change what a source of any kind renders.
   - What was rendered before from the same inputs is taken from the cache, and no program is started.
-  - Objects with the annotation C(helm.sh/hook) are kept apart as hooks; test hooks are left out.
+  - Objects with the annotation C(helm.sh/hook) are kept apart as hooks, for M(rendimiento.addons.addon_hooks).
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._run

@@ -26,6 +26,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.definitio
     DefinitionsRequest,
     read_definitions,
 )
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps.hooks import run_hooks
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.plan import plan
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.prune import prune
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.queue import queue
@@ -206,14 +207,19 @@ def _sync(session: Session, name: str, progress: Progress) -> None:
     render(session, name, progress)
     made = plan(session, name, progress)
     match made.gate:
-        case "adoption" | "hooks":
+        case "adoption":
             end(session, name, "Blocked", made.gate_reason)
         case "manual-sync":
             end(session, name, "OutOfSync", made.gate_reason)
         case _:
             apply(session, name, "prerequisites", progress)
+            if event := made.hooks.event("pre"):
+                run_hooks(session, name, event, progress)
+                plan(session, name, progress)
             apply(session, name, "all", progress)
             prune(session, name, progress)
+            if event := made.hooks.event("post"):
+                run_hooks(session, name, event, progress)
             end(session, name, "Synced", "")
 
 

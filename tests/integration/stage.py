@@ -29,9 +29,9 @@ class Stage:
     def of(cls, folder: Path, name: str, cluster: Cluster, kubectl: Kubectl) -> Stage:
         """:param name: of the folder of definitions, used by nobody else."""
         repository = Repository(folder / "gitops", f"addons/{name}")
-        return cls(
-            repository, Engine(repository.path, repository.folder, cluster.kubeconfig, folder / "cache"), kubectl
-        )
+        helm, kustomize = str(cluster.programs["helm"]), str(cluster.programs["kustomize"])
+        engine = Engine(repository.path, repository.folder, cluster.kubeconfig, folder / "cache")
+        return cls(repository, replace(engine, helm=helm, kustomize=kustomize), kubectl)
 
     def addon(self, name: str, *objects: Object, **fields: Any) -> None:
         """As ``Repository.addon``, with the namespace made by the add-on."""

@@ -42,7 +42,7 @@ kind: Pod
 metadata:
   name: {{ .name }}
   annotations: {helm.sh/hook: {{ .hook | quote }}}
-spec: {containers: [{name: main, image: none}]}
+spec: {restartPolicy: Never, containers: [{name: main, image: none}]}
 {{- end }}
 {{- range $name, $hook := .Values.hooks }}
 {{- include "object" (dict "name" $name "hook" $hook) }}
@@ -198,7 +198,7 @@ def described(repository: Repository) -> None:
     # B04
     for name, hooks, fields in (
         ("b04-tests", TESTS, {}),
-        ("b04-held", {**TESTS, "t3": "post-install, test"}, {}),
+        ("b04-both", {**TESTS, "t3": "post-install, test"}, {}),
         ("b04-skipped", {**TESTS, "t3": "post-install, test"}, {"skipHooks": True}),
         ("b04-unknown", {"t4": "after-lunch"}, {}),
     ):
@@ -361,21 +361,21 @@ def test_b04_tests_of_a_chart_are_no_objects_and_their_data_is_one(story: Story)
 
 
 def test_b04_a_test_that_is_another_hook_too_is_that_hook(story: Story) -> None:
-    assert story.first.result.phases["b04-held"] == "Blocked"
-    assert "has Helm hooks (Pod b04-held/t3)" in story.first.result.why("b04-held")
-    assert "ConfigMap b04-held/testdata" not in story.first.objects
+    synced(story.first, "b04-both")
+    ran = story.first.status("b04-both")["hookRuns"]
+    assert [(run["event"], run["name"]) for run in ran] == [("post-install", "Pod b04-both/t3")]
     synced(story.first, "b04-skipped")
     assert names_in(story.first, "b04-skipped") == {"Namespace b04-skipped", "ConfigMap b04-skipped/testdata"}
 
 
 def test_b04_an_unknown_hook_is_no_ordinary_object(story: Story) -> None:
-    """Helm leaves it out of what it renders, as out of what it installs; in plain YAML it is named."""
+    """Helm leaves it out of what it renders, as out of what it installs; plain YAML is no different."""
     synced(story.first, "b04-unknown")
     assert names_in(story.first, "b04-unknown") == {"Namespace b04-unknown", "ConfigMap b04-unknown/testdata"}
     assert "unknown hook after-lunch" in text_of(story.preview)
-    assert story.first.result.phases["b04-plain"] == "Blocked"
-    assert "has Helm hooks (ConfigMap b04-plain/t4)" in story.first.result.why("b04-plain")
-    assert "Namespace b04-plain" not in story.first.objects
+    synced(story.first, "b04-plain")
+    assert "is left out for its unknown hook after-lunch" in text_of(story.preview)
+    assert "ConfigMap b04-plain/t4" not in story.first.objects
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""What holds an add-on back although its plan could be carried out: pause, suspension, manual sync, adoption, hooks."""
+"""What holds an add-on back although its plan could be carried out: pause, suspension, manual sync, adoption."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 
 from tests.integration.gitops import Repository
 from tests.integration.kubectl import Kubectl, Object
-from tests.integration.objects import config_map, deployment, job, namespace
+from tests.integration.objects import config_map, deployment, namespace
 from tests.integration.scene import Observed, Scene
 
 ADOPTING = ("unasked", "differs", "equal", "allowed")
@@ -66,11 +66,6 @@ def write_version(repository: Repository, version: str, *, suspend: bool = False
     repository.addon("adopt-equal", *installed, adopt=True)
     repository.addon("adopt-allowed", *changed, adopt=True, allowAdoptChanges=True)
 
-    hook = job("migrate", annotations={"helm.sh/hook": "pre-install"})
-    smoke_test = job("smoke", annotations={"helm.sh/hook": "test"})
-    repository.addon("hooked", config_map("fine"), hook, createNamespace=True)
-    repository.addon("unhooked", config_map("fine"), hook, createNamespace=True, skipHooks=True)
-    repository.addon("tested", config_map("fine"), smoke_test, createNamespace=True)
     repository.commit()
 
 
@@ -188,23 +183,6 @@ def test_a_takeover_may_be_allowed_to_change_things(story: Story) -> None:
     assert story.first.objects["Deployment adopt-allowed/app"]["spec"]["replicas"] == 3
 
 
-# Hooks
-
-
-def test_hooks_block_an_addon(story: Story) -> None:
-    assert story.first.result.phases["hooked"] == "Blocked"
-    why = story.first.result.why("hooked")
-    assert "Job hooked/migrate" in why and "skipHooks: true" in why
-    assert "Namespace hooked" not in story.first.objects
-
-
-@pytest.mark.parametrize("name", ["unhooked", "tested"])
-def test_hooks_that_are_left_out_block_nothing(story: Story, name: str) -> None:
-    assert story.first.result.phases[name] == "Synced"
-    assert f"ConfigMap {name}/fine" in story.first.objects
-    assert not [title for title in story.first.objects if title.startswith(f"Job {name}/")]
-
-
 # All gates
 
 
@@ -216,5 +194,5 @@ def test_what_is_held_is_written_down_once(story: Story) -> None:
 
 def test_waiting_changes_fail_the_play_where_that_is_wanted(story: Story) -> None:
     story.quiet.result.failed()
-    for name in ("waiting", "adopt-differs", "hooked"):
+    for name in ("waiting", "adopt-differs"):
         assert f"{name} has changes pending" in story.quiet.result.error

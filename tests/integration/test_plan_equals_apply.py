@@ -549,9 +549,7 @@ def _phase_is_as_told(seen: Seen) -> Iterator[str]:
     made, phase = seen.sync.carried, seen.sync.outcome.phase
     gate = made.gate if made else "refused"
     left_out = any(item.left_out for item in _items(made))
-    wanted = {"": "Error" if left_out else "Synced", "refused": "Error", "adoption": "Blocked", "hooks": "Blocked"}[
-        gate
-    ]
+    wanted = {"": "Error" if left_out else "Synced", "refused": "Error", "adoption": "Blocked"}[gate]
     told = seen.sync.failure or seen.sync.outcome.message
     # Only what was in doubt may fail after all, and the run has to say that it was this.
     failed_in_doubt = phase == "Error" and any(_in_doubt(item) and str(item.key) in told for item in _items(made))

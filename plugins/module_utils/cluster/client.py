@@ -215,7 +215,14 @@ class Client:
         """``body`` are ``delete_options``."""
         return self.request("DELETE", path, query=query, body=body)
 
-    def create(self, collection: str, manifest: Manifest, is_ours: Callable[[Manifest], bool]) -> Manifest:
+    def create(
+        self,
+        collection: str,
+        manifest: Manifest,
+        is_ours: Callable[[Manifest], bool],
+        *,
+        query: dict[str, Any] | None = None,
+    ) -> Manifest:
         """Create an object; when it is unknown whether that was done, it is looked for before it is tried again.
 
         :param is_ours: tells an object that an unanswered request of ours made from somebody else's of that name.
@@ -226,7 +233,7 @@ class Client:
         unsure = False
         while True:
             try:
-                made: Manifest = self.post(collection, manifest).body
+                made: Manifest = self.post(collection, manifest, query=query).body
             except ClusterError as error:
                 exists = isinstance(error, ApiError) and error.already_exists
                 in_time = time.monotonic() - start < self.retry_window

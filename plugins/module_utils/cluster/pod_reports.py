@@ -6,6 +6,7 @@ Only ever read, as far as the login may: whoever may not read pods or logs gets 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
@@ -27,6 +28,9 @@ _LOG_BYTES = 64 * 1024
 _TEXT_LENGTH = 200
 _ESCAPE = re.compile("\x1b\\[[0-9;?]*[A-Za-z]")
 
+Hide = Callable[[str], str]
+"""Masks a text. That comes before it is shortened: half of a secret value is not found any more."""
+
 
 @dataclass(frozen=True, slots=True)
 class Trouble:
@@ -47,7 +51,7 @@ def is_workload(group_kind: GroupKind) -> bool:
     return group_kind in MAKES_PODS_AT_ONCE
 
 
-def trouble_of_pod(pod: Manifest) -> Trouble | None:
+def trouble_of_pod(pod: Manifest, hide: Hide = str) -> Trouble | None:
     """What keeps a pod from being ready, ``None`` when nothing does or it can't be told."""
     name, status = pod["metadata"]["name"], mapping_of(pod.get("status"))
     phase = status.get("phase")
@@ -58,7 +62,7 @@ def trouble_of_pod(pod: Manifest) -> Trouble | None:
         return None
     for kind in ("initContainerStatuses", "containerStatuses"):
         for container in mappings_of(status.get(kind)):
-            if found := _trouble_of_container(name, container):
+            if found := _trouble_of_container(name, container, hide):
                 return found
     if phase == "Failed":
         return Trouble(name, _short(status.get("message") or status.get("reason") or "it failed"))
@@ -70,7 +74,7 @@ def trouble_of_pod(pod: Manifest) -> Trouble | None:
     return None
 
 
-def _trouble_of_container(pod: str, container: dict[str, Any]) -> Trouble | None:
+def _trouble_of_container(pod: str, container: dict[str, Any], hide: Hide) -> Trouble | None:
     name = str(container.get("name"))
     state = mapping_of(container.get("state"))
     before = mapping_of(mapping_of(container.get("lastState")).get("terminated"))
@@ -87,7 +91,7 @@ def _trouble_of_container(pod: str, container: dict[str, Any]) -> Trouble | None
     if restarts:
         texts.append(f"{restarts} restarts" if restarts > 1 else "1 restart")
     if message := waiting.get("message") or ended.get("message") or before.get("message"):
-        texts.append(str(message))
+        texts.append(hide(str(message)))
     return Trouble(
         pod,
         _short(", ".join(texts)),
@@ -102,22 +106,22 @@ def _first_unready(status: dict[str, Any]) -> str:
     return str(next(unready, {}).get("name", ""))
 
 
-def trouble_of_workload(client: Client, workload: Manifest) -> Trouble | None:
+def trouble_of_workload(client: Client, workload: Manifest, hide: Hide = str) -> Trouble | None:
     """What is wrong with one of its pods, the worst first; of those that its last change made, if there are any yet."""
     try:
-        pods = _pods_of(client, workload)
+        pods = pods_of(client, workload)
     except ClusterError:
         return None
-    found = [trouble for pod in pods if (trouble := trouble_of_pod(pod))]
+    found = [trouble for pod in pods if (trouble := trouble_of_pod(pod, hide))]
     return max(found, key=lambda one: (one.final, one.restarted, bool(one.container), one.pod), default=None)
 
 
-def last_lines(client: Client, namespace: str, trouble: Trouble) -> list[str]:
+def last_lines(client: Client, namespace: str, trouble: Trouble, hide: Hide = str, most: int = _LOG_LINES) -> list[str]:
     """The end of what the container logged, bounded; empty when that can't be read."""
     if not trouble.container:
         return []
     path = f"/api/v1/namespaces/{quote(namespace)}/pods/{quote(trouble.pod)}/log"
-    query: dict[str, Any] = {"container": trouble.container, "tailLines": _LOG_LINES, "limitBytes": _LOG_BYTES}
+    query: dict[str, Any] = {"container": trouble.container, "tailLines": most, "limitBytes": _LOG_BYTES}
     for previous in (True, False) if trouble.restarted else (False,):
         try:
             text = client.get(
@@ -125,13 +129,14 @@ def last_lines(client: Client, namespace: str, trouble: Trouble) -> list[str]:
             ).body
         except ClusterError:
             continue
-        lines = [line for line in map(_printable, str(text).splitlines()) if line]
+        lines = [line for line in map(_printable, hide(_ESCAPE.sub("", str(text))).splitlines()) if line]
         if lines:
-            return [shortened(line, _LOG_LINE_LENGTH) for line in lines[-_LOG_LINES:]]
+            return [shortened(line, _LOG_LINE_LENGTH) for line in lines[-most:]]
     return []
 
 
-def _pods_of(client: Client, workload: Manifest) -> list[Manifest]:
+def pods_of(client: Client, workload: Manifest) -> list[Manifest]:
+    """The pods that a live workload made last; a Pod is its own. :raises ClusterError: they can't be listed."""
     group, _version = split_api_version(workload["apiVersion"])
     metadata, spec = workload["metadata"], mapping_of(workload.get("spec"))
     if (group, workload["kind"]) == ("", "Pod"):
@@ -193,8 +198,7 @@ def _selector_of(selector: Any) -> str:
 
 
 def _printable(line: str) -> str:
-    plain = _ESCAPE.sub("", line)
-    return "".join(character if character.isprintable() else " " for character in plain).strip()
+    return "".join(character if character.isprintable() else " " for character in line).strip()
 
 
 def _short(text: Any) -> str:

@@ -18,14 +18,28 @@ _WARNINGS = 20
 _LAYERS = 50
 _NAMES = 10
 
-RETURNS = ("path", "counts", "pending", "comparable", "digest", "gate", "gate_reason", "replanned", "layers", "diff")
+RETURNS = (
+    "path",
+    "counts",
+    "pending",
+    "comparable",
+    "digest",
+    "gate",
+    "gate_reason",
+    "replanned",
+    "layers",
+    "hooks",
+    "pre_event",
+    "post_event",
+    "diff",
+)
 
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
     session, name = open_session(parameters["run"]), parameters["name"]
     made = plan(session, name, invocation.progress)
     told = told_items(made)
-    held = session.directory.outcome(name).locked and made.gate in ("adoption", "manual-sync", "hooks")
+    held = session.directory.outcome(name).locked and made.gate in ("adoption", "manual-sync")
     return Result(
         changed=invocation.check and made.pending and not session.rests(name),
         values={
@@ -38,11 +52,14 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
             "gate_reason": made.gate_reason,
             "replanned": made.replan_reason,
             "layers": _layers(made),
+            "hooks": [{"name": str(hook.key), "event": hook.event} for hook in made.hooks.due],
+            "pre_event": made.hooks.event("pre"),
+            "post_event": made.hooks.event("post"),
         },
         diff=diff_of(told) if invocation.check and invocation.diff else [],
         # Ansible prints a task's diff only when it changed something; what a gate holds must be seen all the same.
         report=diff_lines(told) if held and invocation.diff and not invocation.check else [],
-        warnings=warning_lines(made.items, _WARNINGS),
+        warnings=[*warning_lines(made.items, _WARNINGS), *made.hooks.warnings],
     )
 
 

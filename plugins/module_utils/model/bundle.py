@@ -40,7 +40,10 @@ class Bundle:
     ask the cluster, so that another cluster, or another time, may render something else. ``record_version`` is that of
     the add-on's record, ``None`` when no other record would make another render. ``incomplete`` says why the chart had
     to be rendered without the cluster that it asks, empty when it was not: what is not in such a bundle may still be in
-    the source.
+    the source. ``tests`` are the hooks that have no other event than that, and no part of the digest.
+
+    ``source_key`` is set for a chart that renders something else once it is installed, since it looks at the cluster or
+    at ``.Release.IsInstall``: a keyed hash over all else that went into the render.
     """
 
     name: str
@@ -57,10 +60,16 @@ class Bundle:
     connected: bool = False
     record_version: str | None = None
     incomplete: str = ""
+    tests: list[BundleObject] = field(default_factory=list)
+    source_key: str = ""
 
     def manifests(self) -> list[Manifest]:
         """All that was rendered, hooks too."""
-        return [item.manifest for item in [*self.objects, *self.hooks]]
+        return [item.manifest for item in [*self.objects, *self.hooks, *self.tests]]
+
+    def is_render_of(self, digest: str, source_key: str) -> bool:
+        """Whether this is the same version of the add-on as the bundle that had these."""
+        return digest == self.digest or (bool(source_key) and source_key == self.source_key)
 
     def keys(self) -> set[ObjectKey]:
         return {item.key for item in self.objects}

@@ -103,6 +103,10 @@ class ReadinessError(AddonError):
     """Objects did not become ready in time, or can't any more."""
 
 
+class HookError(AddonError):
+    """A hook failed, or can't be started or removed."""
+
+
 class ClusterError(AddonError):
     """The API server can't be used.
 

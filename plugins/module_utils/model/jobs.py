@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 from .objects import GroupKind, Manifest, key_of
 from .shapes import mapping_of, mappings_of
 
 JOB: GroupKind = ("batch", "Job")
+POD: GroupKind = ("", "Pod")
+TIME_TO_LIVE = "ttlSecondsAfterFinished"
 
 
 def has_completed(manifest: Manifest) -> bool:
@@ -16,6 +20,20 @@ def has_completed(manifest: Manifest) -> bool:
 def has_ended(manifest: Manifest) -> bool:
     """Whether this is a Job that did its work or failed. Other conditions come before the pods have ended."""
     return has_completed(manifest) or _is(manifest, "Failed")
+
+
+def end_of(manifest: Manifest) -> Literal["", "Succeeded", "Failed"]:
+    """How a Job or a Pod has ended; empty before that, and for other kinds."""
+    phase = mapping_of(manifest.get("status")).get("phase") if key_of(manifest).group_kind == POD else ""
+    if phase == "Succeeded" or has_completed(manifest):
+        return "Succeeded"
+    return "Failed" if phase == "Failed" or has_ended(manifest) else ""
+
+
+def time_to_live(manifest: Manifest) -> int | None:
+    """Seconds after its end at which the cluster deletes a Job; ``None`` when it does not, and for other kinds."""
+    seconds = mapping_of(manifest.get("spec")).get(TIME_TO_LIVE)
+    return seconds if isinstance(seconds, int) and key_of(manifest).group_kind == JOB else None
 
 
 def _is(manifest: Manifest, condition: str) -> bool:

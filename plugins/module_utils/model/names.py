@@ -23,6 +23,7 @@ RBAC_GROUP = "rbac.authorization.k8s.io"
 DEFAULT_STATE_NAMESPACE = "rendimiento-system"
 
 OWNER_LABEL = "rendimiento.ai/addon"
+HOOK_LABEL = "rendimiento.ai/hook-of"
 GITOPS_LABEL = "rendimiento.ai/gitops"
 STATE_LABEL = "rendimiento.ai/state-of"
 STATE_SECRET_TYPE = "rendimiento.ai/state"
@@ -36,6 +37,7 @@ UNINSTALL_ANNOTATION = "rendimiento.ai/uninstall"
 DEPENDS_ON_ANNOTATION = "rendimiento.ai/depends-on"
 KEEP_ANNOTATION = "rendimiento.ai/keep"
 REPLACE_ANNOTATION = "rendimiento.ai/replace"
+HOOK_ATTEMPT_ANNOTATION = "rendimiento.ai/hook-attempt"
 PROCESS_ANNOTATION = "rendimiento.ai/process"
 ADOPT_ANNOTATION = "rendimiento.ai/adopt"
 
@@ -44,6 +46,9 @@ OWN_PREFIX = f"{RECORD_GROUP}/"
 
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 HOOK_ANNOTATION = "helm.sh/hook"
+HOOK_WEIGHT_ANNOTATION = "helm.sh/hook-weight"
+HOOK_DELETE_ANNOTATION = "helm.sh/hook-delete-policy"
+HOOK_LOG_ANNOTATION = "helm.sh/hook-output-log-policy"
 LOCAL_CONFIG_ANNOTATION = "config.kubernetes.io/local-config"
 
 STATE_OBJECTS: tuple[tuple[str, str, str], ...] = (

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import re
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, TypeGuard
@@ -14,9 +15,10 @@ from typing import Any, TypeGuard
 from .bundle import BundleObject
 from .errors import ObjectError
 from .fields import value_at
+from .hooks import KNOWN_EVENTS, annotation_warnings, hook_events
 from .invisible import is_visible, with_codes
 from .keyed_hash import canonical_json
-from .names import HOOK_ANNOTATION, LOCAL_CONFIG_ANNOTATION, OWNER_LABEL, RBAC_GROUP, STATE_OBJECTS
+from .names import HOOK_LABEL, LOCAL_CONFIG_ANNOTATION, OWNER_LABEL, RBAC_GROUP, STATE_OBJECTS
 from .objects import Manifest, ObjectKey, join_api_version, split_api_version
 from .shapes import mapping_of, mappings_of
 
@@ -41,8 +43,6 @@ _NAMESPACE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 _MOST_LEVELS = 120
 """How deep an object may be nested. Real ones stay below 60; Python's own limits would end the run somewhere else."""
 
-_TEST_HOOKS = frozenset({"test", "test-success", "test-failure"})
-
 
 @dataclass(frozen=True, slots=True)
 class SourceObject:
@@ -56,6 +56,7 @@ class SourceObject:
 class Normalised:
     objects: list[BundleObject] = field(default_factory=list)
     hooks: list[BundleObject] = field(default_factory=list)
+    tests: list[BundleObject] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 
 
@@ -70,23 +71,26 @@ def normalise(
 ) -> Normalised:
     """All objects of one add-on, in the order of the source; one that stands there twice, equal, is taken once.
 
-    :param addon: name written into the owner label.
+    :param addon: name written into the owner label; hooks have a label of their own, since they are in no inventory.
     :param namespace: for namespaced objects that name none.
     :param state_namespace: where the collection keeps its own objects.
     :raises ObjectError: for an object without identity, an unusable shape, two that differ under one identity, or one
         that the collection itself works with.
     """
     result = Normalised()
-    known: dict[ObjectKey, BundleObject] = {}
+    known: dict[ObjectKey, list[BundleObject]] = defaultdict(list)
     for item in flatten(documents):
         manifest = _cleaned(item, result.warnings)
         if _annotations(manifest).get(LOCAL_CONFIG_ANNOTATION) == "true":
             continue
         events = hook_events(manifest)
-        if events and events <= _TEST_HOOKS:
+        if unknown := sorted(events - KNOWN_EVENTS):
+            result.warnings.append(f"{item.source}: is left out for its unknown hook {unknown[0]}, as Helm does")
             continue
         _place(manifest, item.source, namespace, namespaced, result.warnings)
-        manifest["metadata"].setdefault("labels", {})[OWNER_LABEL] = addon
+        labels = manifest["metadata"].setdefault("labels", {})
+        labels.pop(OWNER_LABEL if events else HOOK_LABEL, None)
+        labels[HOOK_LABEL if events else OWNER_LABEL] = addon
         made = BundleObject(manifest, item.source)
         if _is_state(made.key, state_namespace):
             raise ObjectError(
@@ -94,18 +98,29 @@ def normalise(
                 subject=str(made.key),
                 hint="remove it, or give it another name",
             )
-        first = known.setdefault(made.key, made)
-        if first is made:
+        if events == {"test"}:
+            result.tests.append(made)
+            continue
+        # Charts write a hook once for each of its events, and those never meet.
+        first = next((one for one in known[made.key] if _meet(one.manifest, manifest)), None)
+        if first is None:
+            known[made.key].append(made)
             (result.hooks if events else result.objects).append(made)
+            result.warnings += annotation_warnings(made) if events else []
         elif canonical_json(first.manifest) == canonical_json(manifest):
             result.warnings.append(f"{made.key} is in the source twice, and equal: {first.source} and {item.source}")
         else:
             raise ObjectError(
                 f"is in the source twice: {first.source} and {item.source}", subject=str(made.key), hint="remove one"
             )
-    if create_namespace and ObjectKey("", "Namespace", "", namespace) not in known:
+    if create_namespace and all(one.key != ObjectKey("", "Namespace", "", namespace) for one in result.objects):
         result.objects.insert(0, _namespace(namespace, addon))
     return result
+
+
+def _meet(one: Manifest, other: Manifest) -> bool:
+    events, others = hook_events(one), hook_events(other)
+    return not events or not others or bool(events & others)
 
 
 def _is_state(key: ObjectKey, state_namespace: str) -> bool:
@@ -393,14 +408,6 @@ def _place(manifest: Manifest, source: str, namespace: str, namespaced: Namespac
 
 def _annotations(manifest: Manifest) -> dict[str, str]:
     return manifest["metadata"].get("annotations") or {}
-
-
-def hook_events(manifest: Manifest) -> set[str]:
-    """Events of a Helm hook, lower-cased and trimmed as Helm does; empty for an ordinary object."""
-    text = mapping_of(mapping_of(manifest.get("metadata")).get("annotations")).get(HOOK_ANNOTATION)
-    if not isinstance(text, str):
-        return set()
-    return {event.strip().lower() for event in text.split(",") if event.strip()}
 
 
 def kinds_brought(manifests: Iterable[Manifest]) -> Iterator[tuple[str, str, str, bool]]:

@@ -8,6 +8,7 @@ from typing import Literal
 from .inventory import AppliedFacts
 from .missing_rights import RightsReport
 from .objects import ObjectKey
+from .operation import HookRun
 from .plan import Plan
 
 Phase = Literal["Pending", "Synced", "OutOfSync", "Blocked", "Error", "Suspended"]
@@ -55,6 +56,7 @@ class Outcome:
     unready: str = ""
     planned: dict[str, int] = field(default_factory=dict)
     applied: list[AppliedObject] = field(default_factory=list)
+    hooks: list[HookRun] = field(default_factory=list)
     completed: list[ObjectKey] = field(default_factory=list)
     held_back: list[ObjectResult] = field(default_factory=list)
     pruned: list[ObjectResult] = field(default_factory=list)
@@ -66,8 +68,8 @@ class Outcome:
 
     @property
     def changed(self) -> bool:
-        """Whether an object of the add-on was written or deleted."""
-        return bool(self.applied or self.pruned)
+        """Whether an object of the add-on was written or deleted, or a hook ran."""
+        return bool(self.applied or self.pruned or self.hooks)
 
     def note_plan(self, plan: Plan) -> None:
         """Take over what a plan says of the add-on: counts, what is kept and why, whether changes are pending."""

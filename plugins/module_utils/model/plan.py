@@ -11,10 +11,13 @@ from typing import Any, Literal
 
 from .difference import Difference, difference
 from .field_rules import Path
+from .hooks import Event
 from .inventory import AppliedFacts, EntryState
 from .masking import Mask
 from .missing_rights import RightsReport
 from .objects import Manifest, ObjectKey
+from .operation import OperationKind
+from .wording import listed
 
 Action = Literal["create", "update", "adopt", "replace", "prune", "keep", "unchanged", "blocked"]
 """``adopt``: label and field ownership only. ``blocked``: the server refuses it, or the engine does."""
@@ -103,7 +106,7 @@ class PlanItem:
     can't be changed and that this one needs. ``in_the_way`` is the webhook configuration that refuses the object
     for now, or who should answer it, which a sync changes or deletes before it comes to the object. ``forbidden``
     is the action, as far as it is known, that could not be checked since a right is missing. ``layer`` counts from
-    1: what the object waits for is in the layers before.
+    1: what the object waits for is in the layers before. ``event`` is set for a hook.
     """
 
     key: ObjectKey
@@ -135,6 +138,7 @@ class PlanItem:
     forbidden: Action | Literal[""] = ""
     in_the_way: ObjectKey | None = None
     layer: int = 0
+    event: str = ""
     before: str = ""
     after: str = ""
     patch: list[dict[str, Any]] = field(default_factory=list)
@@ -144,7 +148,12 @@ class PlanItem:
 
     @property
     def header(self) -> str:
-        return f"{self.key} ({self.action}, {self.verdict})"
+        return f"{self.key} ({self.deed}, {self.verdict})"
+
+    @property
+    def deed(self) -> str:
+        """The action; for a hook that can run, its event."""
+        return f"{self.event} hook" if self.event and self.action == "create" else self.action
 
     def show(self, before: Manifest | None, after: Manifest | None, mask: Mask) -> None:
         """Put the difference between two states of the object, if there is one, into the item, masked."""
@@ -194,9 +203,31 @@ class PlanItem:
         return self.action == "blocked" and bool(self.immutable or self.held_by)
 
 
-Gate = Literal["", "refused", "hooks", "adoption", "manual-sync"]
-"""What holds a plan back: ``refused`` ends as Error, ``hooks`` and ``adoption`` as Blocked, ``manual-sync`` as
-OutOfSync."""
+@dataclass(slots=True)
+class HookPlan:
+    """``due`` are the hooks of the operation that have not succeeded yet, in their order.
+
+    ``events`` are those that are not over; all that is left of one may be to clean up. ``skipped`` are the hooks that
+    would be due without ``skipHooks``.
+    """
+
+    operation: OperationKind = ""
+    events: list[Event] = field(default_factory=list)
+    due: list[PlanItem] = field(default_factory=list)
+    skipped: list[ObjectKey] = field(default_factory=list)
+
+    def event(self, moment: Literal["pre", "post"]) -> Event | Literal[""]:
+        """The one before or after the objects, empty when nothing is to be done there."""
+        return next((event for event in self.events if event.startswith(moment)), "")
+
+    @property
+    def warnings(self) -> list[str]:
+        names = listed([str(key) for key in self.skipped], 3)
+        return [f"skipHooks leaves out {names}: what they would make or check is missing"] if self.skipped else []
+
+
+Gate = Literal["", "refused", "adoption", "manual-sync"]
+"""What holds a plan back: ``refused`` ends as Error, ``adoption`` as Blocked, ``manual-sync`` as OutOfSync."""
 
 
 @dataclass(slots=True)
@@ -224,6 +255,7 @@ class Plan:
     gate_reason: str = ""
     replan_reason: str = ""
     rights: RightsReport = field(default_factory=RightsReport)
+    hooks: HookPlan = field(default_factory=HookPlan)
 
     def with_action(self, *actions: Action) -> list[PlanItem]:
         return [item for item in self.items if item.action in actions]
@@ -234,7 +266,7 @@ class Plan:
 
     @property
     def unsettled(self) -> list[PlanItem]:
-        return [item for item in self.items if not item.settled]
+        return [item for item in (*self.items, *self.hooks.due) if not item.settled]
 
     @property
     def refusing(self) -> list[PlanItem]:
@@ -253,7 +285,7 @@ class Plan:
     @property
     def pending(self) -> bool:
         """Whether a sync would do something, or can't tell."""
-        return any(item.pending for item in self.items)
+        return bool(self.hooks.events) or any(item.pending for item in self.items)
 
     def counts(self) -> dict[str, int]:
         return count_actions(self.items)

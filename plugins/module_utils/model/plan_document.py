@@ -45,6 +45,8 @@ def _addon(addon: ReviewedAddon) -> dict[str, Any]:
         "counts": plan.counts() if plan else {},
         "warnings": addon.warnings,
         "gone": [_identity(key) for key in plan.gone] if plan else [],
+        "operation": plan.hooks.operation if plan else "",
+        "hooks": [_item(hook) for hook in plan.hooks.due] if plan else [],
         "items": [_item(item) for item in plan.items] if plan else [],
     }
 
@@ -60,6 +62,7 @@ def _item(item: PlanItem) -> dict[str, Any]:
     details: dict[str, Any] = {"layer": item.layer, "reason": item.reason, "warnings": item.warnings, "yields": yields}
     if item.action != "unchanged":
         details |= {
+            "event": item.event,
             "source": item.source,
             "owner": item.owner,
             "takesOver": [{"field": one.field, "manager": one.manager} for one in item.takes_over],

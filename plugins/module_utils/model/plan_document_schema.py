@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any, get_args
 
+from .hooks import Event
+from .operation import OperationKind
 from .plan import Action, Cascade, Gate, Verdict
 
 SCHEMA_VERSION = 1
@@ -70,6 +72,7 @@ _ITEM = _record(
         "action": _choice(get_args(Action), "What a sync does."),
         "verdict": _choice(get_args(Verdict), "How sure that is."),
         "digest": _text("Keyed hash over the rendered object, the live one, and the action."),
+        "event": _choice(get_args(Event), "Of a hook: when it runs."),
         "layer": {
             "type": "integer",
             "minimum": 1,
@@ -110,7 +113,7 @@ _ITEM = _record(
     },
     optional=(
         "layer", "reason", "source", "owner", "takesOver", "shares", "yields", "absorbs", "removes", "repairs",
-        "immutable", "cascade", "heldBy", "warnings", "patch",
+        "event", "immutable", "cascade", "heldBy", "warnings", "patch",
     ),
 )  # fmt: skip
 
@@ -162,13 +165,16 @@ _ADDON = _record(
             "Objects of the inventory that do not exist, or are not this add-on's, any more.",
             _record("An object.", _IDENTITY),
         ),
-        "items": _list("All objects, in the order of the plan.", _ITEM),
+        "operation": _choice(get_args(OperationKind), "What the sync is to hooks; empty when none of these."),
+        "hooks": _list("The hooks that would run, in their order.", {"$ref": "#/$defs/item"}),
+        "items": _list("All objects, in the order of the plan.", {"$ref": "#/$defs/item"}),
     },
 )
 
 PLAN_DOCUMENT_SCHEMA: dict[str, Any] = {
     "$schema": "https://json-schema.org/draft/2020-12/schema",
     "title": "Plan of a run",
+    "$defs": {"item": _ITEM},
     **_record(
         "What a run of rendimiento.addons would do, or was planned to do, to a cluster.",
         {

@@ -51,7 +51,6 @@ _VERDICT_WORDS = {
 }
 _GATE_WORDS = {
     "refused": "Refused, an object can't be applied or could not be checked",
-    "hooks": "Held back, it has hooks that can't be run",
     "adoption": "Held back, it would take over or change what runs already",
     "manual-sync": "Waits for somebody to ask for a sync",
 }
@@ -323,6 +322,10 @@ def _header(addon: ReviewedAddon, warnings: list[str]) -> list[str]:
     if plan and addon.pending:
         gone = f" {counted(len(plan.gone), 'object')} of its inventory no longer exist." if plan.gone else ""
         texts.append(f"{_counts(plan.items)}.{gone}")
+        for event in plan.hooks.events:
+            hooks = [code(str(hook.key), 300) for hook in plan.hooks.due if hook.event == event]
+            texts += [f"Runs at {event}: {listed(hooks, _LINES_OF_A_SORT)}."] if hooks else []
+        texts += [f"**Warning**: {code(text, 500)}" for text in plan.hooks.warnings]
         order = layer_lines(plan.changes, lambda key: code(str(key), 300))
         if len(order) > 1:
             texts.append("\n".join(["Order of applying:", "", *(f"- {line}" for line in order)]))
@@ -358,7 +361,7 @@ def _warnings(addon: ReviewedAddon, shown: list[PlanItem]) -> tuple[list[str], d
 
 def _head(item: PlanItem, warnings: list[str]) -> str:
     reason = f": {code(item.reason, 1000)}" if item.reason else ""
-    line = f"**{_ACTION_WORDS.get(item.action, item.action)}** {code(str(item.key), 400)}, {_verdict(item)}{reason}"
+    line = f"**{_ACTION_WORDS.get(item.action, item.deed)}** {code(str(item.key), 400)}, {_verdict(item)}{reason}"
     facts = [f"- {code(line, 400)}" for line in ownership_lines(item, _LINES_OF_A_SORT)]
     facts += bounded([f"- Warning: {code(text, 500)}" for text in warnings], _LINES_OF_A_SORT)
     return "\n\n".join([line, "\n".join(facts)] if facts else [line])

@@ -5,7 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from .bundle import Bundle
+from .errors import DocumentError
 from .inventory import Inventory
+from .json_fields import decode
 from .names import (
     GITOPS_LABEL,
     PAUSED_ANNOTATION,
@@ -17,6 +20,7 @@ from .names import (
     UNINSTALL_ANNOTATION,
 )
 from .objects import Manifest
+from .operation import Operation, OperationKind
 
 
 @dataclass(slots=True)
@@ -75,6 +79,30 @@ class Record:
     def applied_before(self) -> bool:
         """Whether some run applied this add-on to the end, or took it over."""
         return bool(self.status.get("appliedHash"))
+
+    def has_applied(self, bundle: Bundle) -> bool:
+        """Whether this version of the add-on is the last one that was applied to the end."""
+        return bundle.is_render_of(self.status.get("appliedHash", ""), self.status.get("sourceKey", ""))
+
+    @property
+    def operation(self) -> Operation | None:
+        """What was begun and has not ended. :raises DocumentError: when no run wrote that."""
+        try:
+            found: Operation | None = decode(Operation, self.status.get("operation"))
+        except (TypeError, ValueError, KeyError) as error:
+            raise DocumentError(
+                "status.operation of its record can't be read",
+                addon=self.name,
+                hint="remove that field, if the hooks that it tells of may run again",
+            ) from error
+        return found
+
+    def operation_for(self, kind: OperationKind, bundle: Bundle) -> Operation:
+        """The one to go on with, or else a new one."""
+        begun = self.operation
+        if begun and begun.kind == kind and begun.is_about(bundle):
+            return begun
+        return Operation(kind, bundle.digest, bundle.source_key)
 
     @property
     def cluster(self) -> str:

@@ -207,6 +207,9 @@ def _status_schema() -> JsonSchema:
                     "truncated": {"type": "boolean"},
                 }
             ),
+            "operation": _open_object({"kind": text, "digest": text})
+            | {"description": "The install, upgrade or uninstall that is under way, and how far its hooks got."},
+            "sourceKey": {"type": "string", "description": "Tells a chart that only sees itself run from a new one."},
             "hookRuns": _open_list({"name": text, "event": text, "outcome": text}),
             "history": _open_list(
                 {"revision": text, "commit": text, "digest": text, "run": text, "user": text, "outcome": text}

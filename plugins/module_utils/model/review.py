@@ -58,12 +58,17 @@ class Review:
 
 def pending_items(plan: Plan) -> list[PlanItem]:
     """What a sync would change, and what it could not carry out; each item once, in the order of the plan."""
-    return [item for item in plan.items if item.pending]
+    return [item for item in _with_hooks(plan) if item.pending]
 
 
 def told_items(plan: Plan) -> list[PlanItem]:
     """The same, and objects of which only this is to be told: fields of theirs are left as they are."""
-    return [item for item in plan.items if item.pending or any(one.notable for one in item.yields)]
+    return [item for item in _with_hooks(plan) if item.pending or any(one.notable for one in item.yields)]
+
+
+def _with_hooks(plan: Plan) -> list[PlanItem]:
+    before = [hook for hook in plan.hooks.due if hook.event == plan.hooks.event("pre")]
+    return [*before, *plan.items, *plan.hooks.due[len(before) :]]
 
 
 def importance(item: PlanItem) -> int:
@@ -74,7 +79,7 @@ def importance(item: PlanItem) -> int:
         return 1
     if item.action in CHANGES and (item.takes_over or item.absorbs or item.removes or item.repairs):
         return 2
-    if item.action in ("update", "adopt"):
+    if item.action in ("update", "adopt") or item.event:
         return 3
     return 4 if item.action == "create" else 5
 

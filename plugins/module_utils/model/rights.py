@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from .hooks import is_deleted_at, runs_to_an_end
+from .jobs import time_to_live
 from .missing_rights import MissingRight, Purpose
 from .objects import Manifest, ObjectKey, key_of, split_api_version
 from .plan import PlanItem
@@ -21,8 +23,6 @@ _DELETE = ("get", "delete")
 _REPLACE = ("get", "delete", "create", "patch")
 _HOOK = ("get", "list", "watch", "create", "delete")
 _LOOK = ("get", "list", "watch")
-_WAITED_FOR = frozenset({("batch", "Job"), ("", "Pod")})
-"""Hooks of these kinds end by themselves; whoever waits for them looks at their pods."""
 
 FindResource = Callable[[str, str, str], tuple[str, bool] | None]
 """From group, version and kind: the word in the path, and whether it is namespaced; ``None`` when nothing knows it."""
@@ -107,8 +107,10 @@ def _needs_of_hooks(hooks: Iterable[Manifest], find: FindResource) -> Iterator[N
         key, version = key_of(hook), split_api_version(hook["apiVersion"])[1]
         purpose = Purpose("hook", key)
         if found := find(key.group, version, key.kind):
-            yield from _needs(key, found, _HOOK, purpose)
-        if key.group_kind in _WAITED_FOR:
+            updated = not runs_to_an_end(key) and not is_deleted_at(hook, "before-hook-creation")
+            patched = updated or time_to_live(hook) is not None
+            yield from _needs(key, found, (*_HOOK, "patch") if patched else _HOOK, purpose)
+        if runs_to_an_end(key):
             pods = [Right("", "pods", key.namespace, verb) for verb in _LOOK]
             yield from (Need(right, purpose) for right in (*pods, Right("", "pods/log", key.namespace, "get")))
 

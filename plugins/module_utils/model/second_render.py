@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -24,6 +24,25 @@ def renamed(objects: Sequence[BundleObject], again: Sequence[BundleObject]) -> l
     """Those that the other render has not, or by another name."""
     known = {item.key for item in again}
     return [item for item in objects if item.key not in known]
+
+
+def paired_hooks(hooks: Sequence[BundleObject], again: Sequence[BundleObject]) -> list[BundleObject]:
+    """As ``paired``, by their place in the source: names of hooks are often made up, and two may share one."""
+    others = _by_place(again)
+    made = []
+    for place, hook in _by_place(hooks).items():
+        second = others.get(place, hook).manifest
+        made.append(hook if second == hook.manifest else replace(hook, second=second))
+    return made
+
+
+def _by_place(hooks: Sequence[BundleObject]) -> dict[tuple[str, str, int], BundleObject]:
+    seen: Counter[tuple[str, str]] = Counter()
+    places = {}
+    for hook in hooks:
+        seen[hook.key.kind, hook.source] += 1
+        places[hook.key.kind, hook.source, seen[hook.key.kind, hook.source]] = hook
+    return places
 
 
 def stable_forms(objects: Sequence[BundleObject], again: Sequence[BundleObject]) -> list[Manifest]:

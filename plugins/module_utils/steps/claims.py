@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from ..model.bundle import Bundle
 from ..model.holders import controller_of, helm_release_of
 from ..model.inventory import InventoryEntry
-from ..model.names import ADOPT_ANNOTATION
+from ..model.names import ADOPT_ANNOTATION, PROTECTED_KINDS
 from ..model.objects import Manifest, ObjectKey
 from ..model.plan import Plan, PlanItem
 from .session import Session
@@ -24,14 +24,17 @@ _ASK = f'annotate it in the source with {ADOPT_ANNOTATION}: "true"'
 class Claims:
     """What the add-ons lay claim to.
 
-    ``sources`` tells where each rendered one has each of its objects from, ``holders`` which records hold an object.
+    ``sources`` tells where each rendered one has each of its objects from, ``holders`` which records hold an object,
+    ``hooks`` which rendered ones have it as a hook.
     """
 
     sources: dict[str, dict[ObjectKey, str]]
     holders: dict[ObjectKey, dict[str, InventoryEntry]]
+    hooks: dict[str, set[ObjectKey]]
 
     @classmethod
     def of(cls, session: Session, bundles: Iterable[Bundle]) -> Claims:
+        bundles = list(bundles)
         sources = {
             bundle.name: {item.key: item.source for item in bundle.objects if not item.generated} for bundle in bundles
         }
@@ -39,7 +42,7 @@ class Claims:
         for name, record in sorted(session.records.items()):
             for key, entry in record.inventory.entries.items():
                 holders.setdefault(key, {})[name] = entry
-        return cls(sources, holders)
+        return cls(sources, holders, {bundle.name: {hook.key for hook in bundle.hooks} for bundle in bundles})
 
 
 def adoption_asked(manifest: Manifest) -> bool:
@@ -83,6 +86,13 @@ def settle_claims(session: Session, plan: Plan, claims: Claims) -> None:
         elif item.owner and item.owner != plan.name:
             _tell(item, f"its label names add-on {item.owner}, which does not have it")
             item.owner = ""
+    for hook in plan.hooks.due:
+        others = [
+            name for name, objects in claims.sources.items() if hook.key in objects or hook.key in claims.hooks[name]
+        ]
+        others = [name for name in others if name != plan.name]
+        if others and hook.key.group_kind not in PROTECTED_KINDS:
+            _block(hook, f"is in two add-ons: here as a hook ({hook.source}) and in {others[0]}")
     if pruned := plan.with_action("prune"):
         _spare_what_others_hold(session, plan.name, pruned, claims)
 

@@ -9,12 +9,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ..cluster.client import ApiError, delete_options
-from ..model.errors import AddonError, ClusterError, DefinitionError, LockError
+from ..model.errors import AddonError, ClusterError, DefinitionError
 from ..model.names import UNINSTALL_ANNOTATION
 from ..model.outcome import Outcome, Phase
 from ..model.record import Record
 from .dependencies import failed_dependency
-from .lock import WAIT_SECONDS, held, lock_of
+from .lock import held, lock_of, take_lock
 from .queue import suspension
 from .records import COLLECTION, read_record, write_status
 from .session import Progress, Session
@@ -54,17 +54,7 @@ def begin(session: Session, name: str, progress: Progress) -> Beginning:
         if outcome.skipped:
             directory.save_outcome(outcome)
             return Beginning(skipped=True, reason=outcome.skipped)
-    lock = lock_of(session, name)
-    try:
-        try:
-            lock.acquire()
-        except LockError:
-            progress(f"{name}: waiting for the lock that another run holds, at most {WAIT_SECONDS:.0f} s")
-            lock.acquire(wait=WAIT_SECONDS)
-    except AddonError as error:
-        raise error.about(addon=name) from error
-    outcome.locked = True
-    directory.save_outcome(outcome)
+    take_lock(session, name, progress)
     known = session.record(name).resource_version
     record = read_record(session, name)
     if record and record.resource_version != known:

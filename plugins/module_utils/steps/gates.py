@@ -62,13 +62,6 @@ def _refused(case: _Case) -> str:
     return f"{refusing[0].key}: {refusing[0].reason}{more}" if refusing else ""
 
 
-def _has_hooks(case: _Case) -> str:
-    if not case.bundle.hooks or case.definition.skip_hooks:
-        return ""
-    names = ", ".join(str(item.key) for item in case.bundle.hooks[:3])
-    return f"has Helm hooks ({names}), which this version can't run. Set skipHooks: true to leave them out"
-
-
 def _takes_over(case: _Case) -> str:
     if not case.foreign or case.definition.adopt:
         return ""
@@ -131,7 +124,7 @@ def _changes_what_it_takes_over(case: _Case) -> str:
 
 def _waits_for_a_request(case: _Case) -> str:
     asked = case.record.sync_request > case.record.applied_sync_request
-    if not case.definition.manual_sync or not case.made.changes or asked:
+    if not case.definition.manual_sync or not (case.made.changes or case.made.hooks.due) or asked:
         return ""
     return "changes wait for a sync: raise spec.syncRequest of the Addon"
 
@@ -139,7 +132,6 @@ def _waits_for_a_request(case: _Case) -> str:
 _GATES: tuple[tuple[Gate, Callable[[_Case], str]], ...] = (
     ("refused", _lacks_rights),
     ("refused", _refused),
-    ("hooks", _has_hooks),
     ("adoption", _takes_over),
     ("adoption", _takes_fields),
     ("adoption", _lost_its_record),

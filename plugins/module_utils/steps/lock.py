@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 
 from ..cluster.lease import LeaseLock, Renewal
-from ..model.errors import LockError
+from ..model.errors import AddonError, LockError
 from ..model.run_process import is_gone
-from .session import Session
+from .session import Progress, Session
 
 DURATION_SECONDS = 60
 WAIT_SECONDS = 75.0
@@ -25,6 +25,22 @@ def lock_of(session: Session, name: str) -> LeaseLock:
         process=session.info.process,
         is_gone=is_gone,
     )
+
+
+def take_lock(session: Session, name: str, progress: Progress) -> None:
+    """:raises LockError: when another run holds it for longer than ``WAIT_SECONDS``."""
+    lock = lock_of(session, name)
+    try:
+        try:
+            lock.acquire()
+        except LockError:
+            progress(f"{name}: waiting for the lock that another run holds, at most {WAIT_SECONDS:.0f} s")
+            lock.acquire(wait=WAIT_SECONDS)
+    except AddonError as error:
+        raise error.about(addon=name) from error
+    outcome = session.directory.outcome(name)
+    outcome.locked = True
+    session.directory.save_outcome(outcome)
 
 
 @contextmanager

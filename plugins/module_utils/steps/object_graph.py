@@ -196,7 +196,7 @@ class _Links:
             yield Edge(definition, "its kind")
         pods = pod_spec(manifest)
         if pods is not None:
-            for group_kind, name in _references(pods):
+            for group_kind, name in references_of_pod(pods):
                 namespace = "" if group_kind in _CLUSTER_SCOPED else key.namespace
                 yield Edge(ObjectKey(*group_kind, namespace, name), "used by its pods")
         if key.group == RBAC_GROUP:
@@ -310,7 +310,7 @@ def _depends_on(manifest: Manifest, key: ObjectKey) -> list[ObjectKey]:
     return blockers
 
 
-def _references(pod: dict[str, Any]) -> Iterator[tuple[GroupKind, str]]:
+def references_of_pod(pod: dict[str, Any]) -> Iterator[tuple[GroupKind, str]]:
     """Kind and name of the objects that pods can't start without, most of them in their own namespace."""
     found: list[tuple[GroupKind, Any]] = [(_ACCOUNT, pod.get("serviceAccountName"))]
     found += [(_PRIORITY, pod.get("priorityClassName")), (_RUNTIME, pod.get("runtimeClassName"))]

@@ -19,6 +19,7 @@ from .left_out import leave_out_dependents
 from .lock import held_if_taken
 from .object_graph import ObjectOrder
 from .open_renders import why_open
+from .plan_of_hooks import operation_of, plan_hooks
 from .plan_of_left import LeftPlanner
 from .plan_of_source import SourcePlanner
 from .rights import missing_rights
@@ -41,7 +42,7 @@ def plan(session: Session, name: str, progress: Progress) -> Plan:
         if not known.replan_reason:
             return known
     with failure_kept(session, name), held_if_taken(session, name):
-        made = _plan(session, bundle, progress, fresh=known is not None)
+        made = _plan(session, bundle, progress, known)
     if known:
         made.replan_reason = known.replan_reason
         settle_claims(session, made, Claims.of(session, session.directory.bundles()))
@@ -56,15 +57,15 @@ def plan(session: Session, name: str, progress: Progress) -> Plan:
 def _replan_reason(session: Session, known: Plan) -> str:
     """Why a stored plan may not be carried out as it stands; empty when it may."""
     if session.record(known.name).resource_version != known.record_version:
-        return "its record moved"
+        return "its hooks ran" if session.directory.outcome(known.name).hooks else "its record moved"
     if any(item.verdict in ("simulated", "unknown") for item in known.items):
         return "some objects could not be checked before"
     changed = changed_dependency(session, known.name)
     return f"{changed}, which it depends on, changed in this run" if changed else ""
 
 
-def _plan(session: Session, bundle: Bundle, progress: Progress, *, fresh: bool) -> Plan:
-    record = session.record(bundle.name)
+def _plan(session: Session, bundle: Bundle, progress: Progress, known: Plan | None) -> Plan:
+    record, fresh = session.record(bundle.name), known is not None
     states = States()
     open_render = why_open(session, bundle)
     items = SourcePlanner(session, bundle, states, open_render, progress).items()
@@ -96,10 +97,23 @@ def _plan(session: Session, bundle: Bundle, progress: Progress, *, fresh: bool) 
         ]
         facts = [item.key.to_json(), item.version, item.action, item.fingerprint, body, *ownership]
         item.digest = keyed_hash(session.key, facts)
-    made.digest = keyed_hash(session.key, [bundle.digest, sorted(item.digest for item in made.items)])
+    if known and session.directory.outcome(bundle.name).hooks:
+        _go_on_with(session, known, made)
+    else:
+        made.hooks = plan_hooks(session, bundle, operation_of(record, bundle, made.items))
+    digests = sorted(item.digest for item in (*made.items, *made.hooks.due))
+    made.digest = keyed_hash(session.key, [bundle.digest, digests])
     made.rights = missing_rights(session, made, bundle, fresh=fresh)
     judge(session, made, bundle)
     return made
+
+
+def _go_on_with(session: Session, known: Plan, made: Plan) -> None:
+    """Keep in a plan that is made after hooks ran what this run has carried out: it still tells of the whole run."""
+    applied = {item.key for item in session.directory.outcome(made.name).applied}
+    done = {item.key: item for item in known.items if item.key in applied}
+    made.items = [done.get(item.key, item) for item in made.items]
+    made.hooks = known.hooks
 
 
 def _put_in_order(items: list[PlanItem], order: ObjectOrder) -> None:

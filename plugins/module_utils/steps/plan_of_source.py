@@ -17,7 +17,7 @@ from ..model.difference import differs
 from ..model.errors import AddonError, ClusterError
 from ..model.finalizers import held_by
 from ..model.inventory import AppliedFacts
-from ..model.jobs import JOB, has_completed
+from ..model.jobs import has_completed, time_to_live
 from ..model.kinds import WEBHOOK_CONFIGURATIONS
 from ..model.managed_fields import Entry, entries_of, in_version
 from ..model.names import OWNER_LABEL, RECORD_GROUP
@@ -28,7 +28,7 @@ from ..model.ownership import body_hash, facts_of, fingerprint, own_entry
 from ..model.plan import CHANGES, Action, PlanItem
 from ..model.predecessors import without_marks
 from ..model.prediction import overlaid
-from ..model.shapes import mapping_of, mappings_of
+from ..model.shapes import mappings_of
 from ..model.wording import listed
 from .absorption import (
     absorbed_at_adoption,
@@ -46,6 +46,7 @@ from .custom_resources import definition_facts
 from .dependencies import bundles_of_dependencies, dependencies
 from .dry_run import dry_run
 from .object_graph import ObjectOrder
+from .plan_of_hooks import hooks_ahead
 from .rehearsal import rehearse
 from .replacements import plan_change_in_place
 from .schemas import Schemas
@@ -79,6 +80,8 @@ class SourcePlanner:
         # Made once, before the threads start: two of them would each ask the server.
         bundles = [self.bundle, *bundles_of_dependencies(self.session, self.bundle.name)]
         self._bringing = [(item.key, item.manifest) for bundle in bundles for item in bundle.objects]
+        self._hooks_ahead = {hook.key: hook.manifest for hook in hooks_ahead(self.session, self.bundle)}
+        self._bringing += self._hooks_ahead.items()
         brought = [manifest for _key, manifest in self._bringing]
         self._kinds = list(kinds_brought(brought))
         self._schemas = Schemas(self.session, brought)
@@ -115,7 +118,7 @@ class SourcePlanner:
         ]
         if not refused:
             return
-        coming = self._changing(planned.values())
+        coming = self._changing(planned.values()) | self._hooks_ahead.keys()
         order = ObjectOrder.of(manifest for _key, manifest in self._bringing)
         for item in refused:
             made, error = planned[item.key], self._refusals[item.key]
@@ -337,8 +340,7 @@ class SourcePlanner:
         One that failed, or was deleted before it ended, has not run.
         """
         entry = self.session.record(self.bundle.name).inventory.entries.get(item.key)
-        lives_for = mapping_of(body.get("spec")).get("ttlSecondsAfterFinished")
-        if item.key.group_kind != JOB or lives_for is None or entry is None or entry.facts is None:
+        if time_to_live(body) is None or entry is None or entry.facts is None:
             return None
         facts = entry.facts
         if facts.body != body_hash(self.session.key, body):

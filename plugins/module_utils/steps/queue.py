@@ -26,7 +26,6 @@ class Queue:
 
 
 GATE_PHASES: dict[str, Phase] = {
-    "hooks": "Blocked",
     "adoption": "Blocked",
     "manual-sync": "OutOfSync",
 }
@@ -108,6 +107,7 @@ def _unrecorded(plan: Plan, bundle: Bundle | None, record: Record) -> bool:
     return (
         bundle is None
         or record.phase != "Synced"
+        or "operation" in status
         or record.condition("Healthy") != "True"
         or status.get("observedGeneration") != record.generation
         or status.get("appliedHash") != bundle.digest

@@ -61,12 +61,12 @@ def why_unready(session: Session, key: ObjectKey, version: str, state: Readiness
     """Why one object is not ready: what it says itself, and of a workload what its pods say and logged last."""
     reason = state.reason
     workload = _workload(session, key, version)
-    trouble = trouble_of_workload(session.acting, workload) if workload else None
+    trouble = trouble_of_workload(session.acting, workload, mask.text) if workload else None
     if trouble is None:
         return mask.text(reason)
     if trouble.text not in reason:
         reason += f"; pod {trouble.pod}: {trouble.text}"
-    if lines := last_lines(session.acting, key.namespace, trouble):
+    if lines := last_lines(session.acting, key.namespace, trouble, mask.text):
         reason += f"; its log ends: {' | '.join(lines)}"
     return mask.text(reason)
 

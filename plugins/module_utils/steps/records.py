@@ -7,6 +7,7 @@ from typing import Any
 
 from ..cluster.client import MERGE_PATCH, ApiError, Client
 from ..model.errors import BootstrapError, ClusterError
+from ..model.json_fields import encode
 from ..model.names import FIELD_MANAGER, RECORD_CRD, RECORD_GROUP, RECORD_PLURAL, RECORD_VERSION
 from ..model.objects import Manifest
 from ..model.record import Record
@@ -109,7 +110,7 @@ def _replacing(old: Any, new: Any) -> Any:
 
 
 def write_ahead(session: Session, name: str) -> None:
-    """Put old and new together into the inventory, before the first change of this add-on in this run."""
+    """Put old and new together into the inventory, and note the operation, before the add-on's first change."""
     outcome = session.directory.outcome(name)
     bundle = session.directory.bundle(name)
     plan = session.directory.plan(name)
@@ -124,7 +125,11 @@ def write_ahead(session: Session, name: str) -> None:
     ahead = inventory.to_status()
     unknown = sum(1 for entry in inventory.entries.values() if entry.facts is None)
     _check_size(name, len(json.dumps(ahead)) + unknown * FACTS_BYTES)
-    if ahead != record.status.get("objects"):
-        write_status(session, name, {"objects": ahead})
+    status = {"objects": ahead}
+    if plan.hooks.operation and (bundle.hooks or record.operation):
+        # Half of an adoption looks like half of an installation.
+        status["operation"] = encode(record.operation_for(plan.hooks.operation, bundle))
+    if changes := {field: value for field, value in status.items() if record.status.get(field) != value}:
+        write_status(session, name, changes)
     outcome.inventory_ahead = True
     session.directory.save_outcome(outcome)

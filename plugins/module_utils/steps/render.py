@@ -9,6 +9,7 @@ from ..model.bundle import Bundle, BundleObject
 from ..model.cluster_facts import Asked, ClusterFacts
 from ..model.errors import RenderError
 from ..model.keyed_hash import keyed_hash
+from ..model.made_up import stable
 from ..model.names import OWNER_LABEL
 from ..model.normalise import (
     Namespaced,
@@ -20,7 +21,7 @@ from ..model.normalise import (
     normalise,
 )
 from ..model.objects import GroupKind, Manifest, split_api_version
-from ..model.second_render import paired, renamed, stable_forms
+from ..model.second_render import paired, paired_hooks, renamed, stable_forms
 from ..model.wording import listed
 from ..repository.git import Checkout
 from .dependencies import bundles_of_dependencies, changed_dependency
@@ -88,10 +89,10 @@ def _render(session: Session, name: str, progress: Progress) -> Bundle:
 
     normalised = normalised_from(made.documents)
     again = normalised_from(made.second) if made.second else normalised
-    objects, hooks = paired(normalised.objects, again.objects), paired(normalised.hooks, again.hooks)
-    digest = keyed_hash(
-        session.key, [stable_forms(normalised.objects, again.objects), stable_forms(normalised.hooks, again.hooks)]
-    )
+    objects, hooks = paired(normalised.objects, again.objects), paired_hooks(normalised.hooks, again.hooks)
+    stable_hooks = [stable(hook.manifest, hook.second) for hook in hooks]
+    digest = keyed_hash(session.key, [stable_forms(normalised.objects, again.objects), stable_hooks])
+    sees_itself = made.rendered.connected or made.rendered.asked.upgrade
     render_key = [*made.inputs, definition.namespace, definition.create_namespace, *([] if made.keep else [digest])]
     check_order([item.manifest for item in objects])
     return Bundle(
@@ -103,6 +104,7 @@ def _render(session: Session, name: str, progress: Progress) -> Bundle:
         render_key=keyed_hash(session.key, render_key),
         objects=objects,
         hooks=hooks,
+        tests=normalised.tests,
         warnings=[
             *filter(None, [source_of.news]),
             *made.rendered.warnings,
@@ -113,9 +115,8 @@ def _render(session: Session, name: str, progress: Progress) -> Bundle:
         from_cache=made.from_cache,
         started=started,
         connected=made.rendered.connected,
-        record_version=(
-            session.record(name).resource_version if made.rendered.connected or made.rendered.asked.upgrade else None
-        ),
+        record_version=session.record(name).resource_version if sees_itself else None,
+        source_key=keyed_hash(session.key, made.preparation.inputs) if sees_itself and hooks else "",
         incomplete=made.rendered.incomplete,
     )
 

@@ -12,7 +12,7 @@ from typing import Any
 from ..cluster.client import ApiError
 from ..model.bundle import Bundle
 from ..model.missing_rights import RightsReport
-from ..model.normalise import hook_events, is_definition
+from ..model.normalise import is_definition
 from ..model.objects import Manifest
 from ..model.plan import APPLIES, Plan
 from ..model.rights import WRITES, FindResource, Need, Right, Rules, missing_by_kind, needs_of
@@ -34,9 +34,8 @@ def missing_rights(session: Session, made: Plan, bundle: Bundle, *, fresh: bool)
     """
     if session.info.reads_only or not made.pending:
         return RightsReport()
-    definition = session.directory.definition(made.name).definition
-    applied = session.record(made.name).applied_before
-    hooks = [] if definition.skip_hooks else [item.manifest for item in bundle.hooks if _runs(item.manifest, applied)]
+    due = {hook.key for hook in made.hooks.due}
+    hooks = [hook.manifest for hook in bundle.hooks if hook.key in due]
     bundles = [bundle, *bundles_of_dependencies(session, made.name)]
     needs = needs_of(made.items, hooks, _finder(session, (item.manifest for one in bundles for item in one.objects)))
     if not needs:
@@ -52,11 +51,6 @@ def missing_rights(session: Session, made: Plan, bundle: Bundle, *, fresh: bool)
         report = RightsReport(answers.user(), missing_by_kind(lacking), only_reads, impersonated)
     answers.save()
     return report
-
-
-def _runs(hook: Manifest, applied: bool) -> bool:
-    events = hook_events(hook)
-    return bool(events & ({"pre-upgrade", "post-upgrade"} if applied else {"pre-install", "post-install"}))
 
 
 def _finder(session: Session, brought: Iterable[Manifest]) -> FindResource:

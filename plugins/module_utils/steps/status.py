@@ -58,6 +58,9 @@ def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome, now
             "revision": bundle.revision,
             "renderKey": bundle.render_key,
             "appliedHash": bundle.digest,
+            "operation": None,
+            # Only the first other render after an operation is put down to the chart seeing what it installed.
+            "sourceKey": bundle.source_key if bundle.source_key and _may_settle(record, plan) else None,
             "appliedSyncRequest": record.sync_request,
             "adopted": bool(record.status.get("adopted")) or outcome.count("adopt") > 0,
         }
@@ -74,6 +77,11 @@ def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome, now
         }
         status["history"] = [entry, *(record.status.get("history") or [])][:_HISTORY_ENTRIES]
     return status
+
+
+def _may_settle(record: Record, plan: Plan) -> bool:
+    waiting = "sourceKey" in record.status and record.status.get("appliedHash") == plan.bundle_digest
+    return bool(plan.hooks.operation) or waiting
 
 
 def _world(session: Session) -> str | None:
@@ -119,7 +127,7 @@ def _preview(plan: Plan) -> dict[str, Any]:
     size = 0
     for item in most_important(pending, _PREVIEW_ITEMS):
         diff = item.unified(limit_characters=_PREVIEW_DIFF_CHARACTERS)
-        entry: dict[str, Any] = {"object": str(item.key), "action": item.action, "verdict": item.verdict}
+        entry: dict[str, Any] = {"object": str(item.key), "action": item.deed, "verdict": item.verdict}
         if item.reason:
             entry["reason"] = item.reason[:MESSAGE_CHARACTERS]
         fields = {

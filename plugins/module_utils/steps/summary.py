@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
 from ..model.outcome import Outcome
 from ..model.plan import Action, Plan, count_simulated
-from ..model.wording import listed, printable, shortened
+from ..model.wording import counted, listed, printable, shortened
 from .review_files import ReviewFiles, failure_to_write, write_review
 from .session import Session
 
@@ -88,6 +89,7 @@ def _facts(outcome: Outcome, check: bool, recorded: str, plan: Plan | None) -> d
         "pending": outcome.pending,
         "kept_objects": [f"{item.key}: {item.reason}" for item in outcome.kept],
         "held_back_objects": [f"{item.key}: {item.reason}" for item in outcome.held_back],
+        "hook_runs": [{**run.facts(), "log": run.log} for run in outcome.hooks],
         "why": _why(outcome, check, plan),
     }
 
@@ -100,6 +102,8 @@ def _why(outcome: Outcome, check: bool, plan: Plan | None) -> str:
         reasons = ["changes pending"]
     if check and outcome.pending:
         reasons += _warnings_of_preview(outcome, plan)
+    if outcome.hooks and not outcome.error:
+        reasons.append(f"ran {counted(len(outcome.hooks), 'hook')}")
     if outcome.kept and not outcome.error:
         kept = [f"{item.key} ({item.reason})" for item in outcome.kept]
         reasons.append(f"kept: {listed(kept, 2)}")
@@ -116,6 +120,8 @@ def _warnings_of_preview(outcome: Outcome, plan: Plan | None) -> list[str]:
         for action, words in deleting:
             names = [str(item.key) for item in plan.with_action(action)]
             texts += [f"{words} {listed(names, 2)}"] if names else []
+        for event, count in Counter(hook.event for hook in plan.hooks.due).items():
+            texts.append(f"runs {counted(count, f'{event} hook')}")
         simulated = count_simulated(plan.items)
         texts += [f"{simulated} simulated"] if simulated else []
     return [*texts, f"{outcome.unknown} unknown"] if outcome.unknown else texts

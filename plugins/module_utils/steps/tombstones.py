@@ -24,6 +24,8 @@ _KEPT = (
     "appliedSyncRequest",
     "history",
     "hookRuns",
+    "operation",
+    "sourceKey",
     "world",
     "revision",
 )

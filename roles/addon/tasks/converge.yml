@@ -48,14 +48,14 @@
             name: "{{ _addon_name }}"
           register: _addon_plan
 
-        - name: Adopting, and something would change; or hooks that can't be run
+        - name: Adopting, and something would change
           rendimiento.addons.addon_status:
             run: "{{ _addon_run.run }}"
             name: "{{ _addon_name }}"
             state: end
             phase: Blocked
             message: "{{ _addon_plan.gate_reason }}"
-          when: _addon_plan.gate in ["adoption", "hooks"]
+          when: _addon_plan.gate == "adoption"
 
         - name: Manual sync, and changes are pending
           rendimiento.addons.addon_status:
@@ -75,6 +75,19 @@
                 name: "{{ _addon_name }}"
                 stage: prerequisites
 
+            - name: Run the pre-install or pre-upgrade hooks
+              rendimiento.addons.addon_hooks:
+                run: "{{ _addon_run.run }}"
+                name: "{{ _addon_name }}"
+                event: "{{ _addon_plan.pre_event }}"
+              when: _addon_plan.pre_event is truthy
+
+            - name: Plan again, since hooks may have changed what runs
+              rendimiento.addons.addon_diff:
+                run: "{{ _addon_run.run }}"
+                name: "{{ _addon_name }}"
+              when: _addon_plan.pre_event is truthy
+
             - name: Apply everything else and wait until it is ready
               rendimiento.addons.addon_apply:
                 run: "{{ _addon_run.run }}"
@@ -85,6 +98,13 @@
               rendimiento.addons.addon_prune:
                 run: "{{ _addon_run.run }}"
                 name: "{{ _addon_name }}"
+
+            - name: Run the post-install or post-upgrade hooks
+              rendimiento.addons.addon_hooks:
+                run: "{{ _addon_run.run }}"
+                name: "{{ _addon_name }}"
+                event: "{{ _addon_plan.post_event }}"
+              when: _addon_plan.post_event is truthy
 
             - name: Synced
               rendimiento.addons.addon_status:

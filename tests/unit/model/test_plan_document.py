@@ -74,6 +74,7 @@ def test_the_add_on_around_it() -> None:
     document = plan_document(review(every_sort()))
     about = {name: value for name, value in document["addons"]["app"].items() if name != "items"}
     assert about == {
+        "operation": "", "hooks": [],
         "phase": "Error",
         "why": "ConfigMap web/refused: why",
         "planned": True,

@@ -143,8 +143,6 @@ def test_objects_stand_in_the_order_of_importance() -> None:
          "**Held back, it would take over or change what runs already**: `Set adopt: true`"),
         (addon("app", [item("a", "create")], plan={"gate": "manual-sync", "gate_reason": "raise it"}),
          "**Waits for somebody to ask for a sync**: `raise it`"),
-        (addon("app", [item("a", "create")], plan={"gate": "hooks", "gate_reason": "has hooks"}),
-         "**Held back, it has hooks that can't be run**: `has hooks`"),
         (addon("app", [item("a", "create")], {"phase": "Suspended", "message": "paused by x", "pending": False}),
          "**Left alone**: `paused by x`. What follows is what a sync would do otherwise."),
         (addon("app", [item("a", "create")], {"skipped": "depends on db, which failed"}),
@@ -194,7 +192,7 @@ def test_the_same_plans_give_the_same_text() -> None:
 
 def hostile_review() -> Review:
     broken = addon(HOSTILE, None, {"error": HOSTILE, "message": HOSTILE, "phase": HOSTILE}, why=HOSTILE)
-    skipped = addon("skipped", [changed("a")], {"skipped": HOSTILE}, plan={"gate": "hooks", "gate_reason": HOSTILE})
+    skipped = addon("skipped", [changed("a")], {"skipped": HOSTILE}, plan={"gate": "adoption", "gate_reason": HOSTILE})
     paused = addon("paused", [changed("a")], {"phase": "Suspended", "message": HOSTILE})
     return Review(
         HOSTILE, HOSTILE, HOSTILE, True, False,

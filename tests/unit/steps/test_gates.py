@@ -8,7 +8,7 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem, Takeover
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.gates import judge
-from tests.unit.steps.made_run import MadeRun, config, item, synced
+from tests.unit.steps.made_run import MadeRun, item, synced
 
 ADOPT = {"adopt": True}
 FORCE = {"adopt": True, "allowAdoptChanges": True}
@@ -123,7 +123,7 @@ def test_gates(
     plan, bundle = run.plan("app"), session.directory.bundle("app")
     assert bundle is not None
     # A gate that does not hold any more is taken away.
-    plan.gate, plan.gate_reason = "hooks", "old"
+    plan.gate, plan.gate_reason = "adoption", "old"
     judge(session, plan, bundle)
     assert (plan.gate, plan.gate_reason) == (gate, reason)
 
@@ -152,12 +152,3 @@ def test_what_could_not_be_looked_for_after_the_record_was_lost_holds_the_plan_b
     assert bundle is not None
     judge(session, plan, bundle)
     assert (plan.gate, plan.gate_reason) == ("adoption" if reason else "", reason)
-
-
-@pytest.mark.parametrize(("skip", "gate"), [(False, "hooks"), (True, "")])
-def test_hooks_hold_a_plan_back_unless_they_are_skipped(run: MadeRun, skip: bool, gate: str) -> None:
-    session = run.add("app", items=[], hooks=[config("job")], skipHooks=skip).session
-    plan, bundle = run.plan("app"), session.directory.bundle("app")
-    assert bundle is not None
-    judge(session, plan, bundle)
-    assert plan.gate == gate

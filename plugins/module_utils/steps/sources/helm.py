@@ -18,7 +18,8 @@ from ...model.cluster_facts import Asked, ClusterFacts
 from ...model.definition import GitSource
 from ...model.errors import RenderError
 from ...model.helm_output import read_helm_output
-from ...model.normalise import SourceObject, api_versions_of, flatten, hook_events
+from ...model.hooks import hook_events
+from ...model.normalise import SourceObject, api_versions_of, flatten
 from ...model.values_schema import is_values_schema, leads_elsewhere
 from ...model.wording import listed
 from ...model.yaml_documents import read_documents, reads_as_text

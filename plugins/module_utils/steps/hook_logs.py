@@ -1,0 +1,86 @@
+"""The last lines that the pods of a hook logged, collected while the pods are there, and masked."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from urllib.parse import quote
+
+from ..cluster.client import Client
+from ..cluster.pod_reports import Trouble, last_lines
+from ..model.errors import ClusterError
+from ..model.masking import Mask
+from ..model.objects import Manifest
+from ..model.shapes import mapping_of, mappings_of
+from .object_graph import references_of_pod
+
+_LINES = 20
+_PODS = 2
+
+
+@dataclass
+class HookLogs:
+    """:param mask: learns the live Secrets that the pods are given: the source has other values for them, or none."""
+
+    client: Client
+    mask: Mask
+    _pods: list[Manifest] = field(default_factory=list)
+    _readable: dict[str, bool] = field(default_factory=dict)
+    _crashes: set[tuple[str, str, int]] = field(default_factory=set)
+    _lines: dict[str, list[str]] = field(default_factory=dict)
+
+    def see(self, pods: list[Manifest]) -> None:
+        """Note the newest pods, and read the log of each crash at once."""
+        self._pods = sorted(pods, key=lambda pod: pod["metadata"]["creationTimestamp"])[-_PODS:]
+        for pod in self._pods:
+            self._learn_secrets(pod)
+            name = pod["metadata"]["name"]
+            crashes = {(name, one["name"], one.get("restartCount", 0)) for one in _containers(pod) if _crashed(one)}
+            if crashes - self._crashes:
+                self._crashes |= crashes
+                self._read(pod)
+
+    def hide(self, text: str) -> str:
+        return self.mask.text(text)
+
+    def tail(self) -> list[str]:
+        """``pod/container: line`` of all containers of the last pods, init containers first."""
+        for pod in self._pods:
+            self._read(pod)
+        return [line for lines in list(self._lines.values())[-_PODS:] for line in lines]
+
+    def _read(self, pod: Manifest) -> None:
+        name, namespace = pod["metadata"]["name"], pod["metadata"]["namespace"]
+        if unread := [secret for secret, readable in self._readable.items() if not readable]:
+            self._lines[name] = [f"{name}: its log is not shown: Secret {unread[0]} can't be read to mask it"]
+            return
+        lines = []
+        for container in _containers(pod):
+            source = Trouble(name, "", container["name"], restarted=bool(container.get("restartCount")))
+            logged = last_lines(self.client, namespace, source, self.hide, _LINES)
+            lines += [f"{name}/{source.container}: {line}" for line in logged]
+        if lines:
+            self._lines[name] = lines
+
+    def _learn_secrets(self, pod: Manifest) -> None:
+        for kind, name in references_of_pod(pod["spec"]):
+            if kind != ("", "Secret") or name in self._readable:
+                continue
+            path = f"/api/v1/namespaces/{pod['metadata']['namespace']}/secrets/{quote(name, safe='')}"
+            try:
+                secret = self.client.find(path)
+            except ClusterError:
+                self._readable[name] = False
+                continue
+            if secret:
+                self._readable[name] = True
+                self.mask = self.mask.with_secrets_of([secret])
+
+
+def _containers(pod: Manifest) -> list[Manifest]:
+    status = mapping_of(pod.get("status"))
+    return [*mappings_of(status.get("initContainerStatuses")), *mappings_of(status.get("containerStatuses"))]
+
+
+def _crashed(container: Manifest) -> bool:
+    ended = mapping_of(mapping_of(container.get("state")).get("terminated"))
+    return bool(container.get("restartCount") or ended.get("exitCode"))

@@ -1,0 +1,147 @@
+"""The objects of hooks in the cluster: making room for one, creating it, finding it again, deleting it."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+
+from ..cluster.client import MERGE_PATCH, ApiError
+from ..cluster.deletion import delete_as_seen
+from ..cluster.discovery import Resource, path_of
+from ..cluster.gone import wait_until_gone
+from ..cluster.lease import Renewal
+from ..cluster.readiness_progress import Pace
+from ..model.bundle import BundleObject
+from ..model.errors import HookError
+from ..model.finalizers import held_by
+from ..model.hook_leftovers import Treatment, treatment_of
+from ..model.jobs import TIME_TO_LIVE, end_of, time_to_live
+from ..model.names import FIELD_MANAGER, HOOK_ATTEMPT_ANNOTATION
+from ..model.normalise import describe_kind, kinds_brought
+from ..model.objects import Manifest, ObjectKey
+from ..model.operation import Attempt
+from .deletion_obstacles import cascade_of
+from .session import Progress, Session
+
+CREATE = {"fieldManager": FIELD_MANAGER, "fieldValidation": "Strict"}
+
+_KEPT_SECONDS = 7 * 24 * 3600
+"""The least time to live that a Job is created with. It gets its own when its end is recorded: gone before that, nobody
+could tell whether it has run, or why it failed. A finalizer would block its namespace after a killed run."""
+
+_SERVED_WITHIN_SECONDS = 30.0
+
+
+@dataclass
+class HookObjects:
+    """Acts as the acting account. All methods raise ``ClusterError`` and ``LockError``.
+
+    :param seconds: that an object has to go.
+    """
+
+    session: Session
+    addon: str
+    seconds: float
+    renewal: Renewal
+    progress: Progress
+
+    def resource(self, hook: BundleObject) -> Resource:
+        """:raises HookError: when its kind is not served; the hook before it may just have brought it."""
+        return self._served(hook.key.group, hook.version, hook.key.kind)
+
+    def make_room(self, hook: BundleObject) -> Treatment:
+        """Delete what has the hook's name where that is its treatment, and wait until it is gone.
+
+        :raises HookError: when that object may not go, or does not.
+        """
+        path = self._path(hook, hook.key)
+        live = self.session.acting.find(path)
+        if live is None:
+            return "replace"
+        treatment = treatment_of(live, hook.manifest, self.addon, self.session.records)
+        if treatment == "replace":
+            self._delete(path, hook.key, live)
+        return treatment
+
+    def write(self, hook: BundleObject, attempt: Attempt, treatment: Treatment) -> Manifest:
+        """Create the hook; it is applied only onto an object that stays. Returns the live object."""
+        metadata = hook.manifest["metadata"]
+        annotations = {**metadata["annotations"], HOOK_ATTEMPT_ANNOTATION: attempt.token}
+        body = {**hook.manifest, "metadata": {**metadata, "annotations": annotations}}
+        if (own := time_to_live(body)) is not None:
+            body["spec"] = {**body["spec"], TIME_TO_LIVE: max(own, _KEPT_SECONDS)}
+        path = self._path(hook, hook.key)
+        live: Manifest
+        if treatment == "update":
+            live = self.session.acting.apply(path, body, force=True).body
+        else:
+            collection = path.rpartition("/")[0]
+            live = self.session.acting.create(collection, body, lambda found: _is_of(found, attempt), query=CREATE)
+        for group, version, kind, _namespaced in kinds_brought([body]):
+            self._served(group, version, kind)
+        return live
+
+    def find(self, hook: BundleObject, attempt: Attempt) -> Manifest | None:
+        """The object of this very attempt."""
+        live = self.session.acting.find(self._path(hook, attempt.key))
+        return live if live and _is_of(live, attempt) else None
+
+    def delete(self, hook: BundleObject, attempt: Attempt) -> None:
+        """:raises HookError: when it does not go."""
+        if live := self.find(hook, attempt):
+            self._delete(self._path(hook, attempt.key), attempt.key, live)
+
+    def let_expire(self, hook: BundleObject, attempt: Attempt) -> None:
+        """Give a Job that has ended the time to live of its source."""
+        own = time_to_live(hook.manifest)
+        live = self.find(hook, attempt) if own is not None else None
+        if live is None or not end_of(live) or time_to_live(live) == own:
+            return
+        patch = {"metadata": {"uid": live["metadata"]["uid"]}, "spec": {TIME_TO_LIVE: own}}
+        try:
+            self.session.acting.patch(self._path(hook, attempt.key), patch, content_type=MERGE_PATCH)
+        except ApiError as error:
+            if not error.not_found:
+                raise
+
+    def _namespace(self, key: ObjectKey) -> str:
+        """The render leaves it open for a kind that nothing but another hook's Job brings."""
+        return key.namespace or self.session.directory.definition(self.addon).definition.namespace
+
+    def _path(self, hook: BundleObject, key: ObjectKey) -> str:
+        return path_of(self.resource(hook), self._namespace(key), key.name)
+
+    def _delete(self, path: str, key: ObjectKey, live: Manifest) -> None:
+        client, uid = self.session.acting, live["metadata"]["uid"]
+
+        def wanted(now: Manifest) -> bool:
+            return now["metadata"]["uid"] == uid and not now["metadata"].get("deletionTimestamp")
+
+        # Pods that still work have to be gone before the next ones start.
+        delete_as_seen(client, path, wanted, "Background" if end_of(live) else cascade_of(key))
+        left = wait_until_gone(
+            client, path, uid, self.seconds, lambda text: self.progress(f"{key}: {text}"), self.renewal.lost
+        )
+        self.renewal.check()
+        if left:
+            raise HookError(
+                f"was deleted and is still there after {self.seconds:.0f} s{held_by(left)}",
+                hint="have what holds it let go; the next run goes on from here",
+            )
+
+    def _served(self, group: str, version: str, kind: str) -> Resource:
+        began, pace, title = time.monotonic(), Pace(), describe_kind(group, version, kind)
+        resource = self.session.discovery.find(group, version, kind)
+        while resource is None:
+            if time.monotonic() - began > min(self.seconds, _SERVED_WITHIN_SECONDS) or self.renewal.lost.wait(0.2):
+                raise HookError(f"{title} is not served by this cluster", hint="install what brings it first")
+            if pace.is_due():
+                self.progress(f"waiting until {title} is served")
+            resource = self.session.rediscover().find(group, version, kind)
+        return resource
+
+
+def _is_of(live: Manifest, attempt: Attempt) -> bool:
+    metadata = live["metadata"]
+    token = (metadata.get("annotations") or {}).get(HOOK_ATTEMPT_ANNOTATION)
+    return bool(metadata["uid"] == attempt.uid if attempt.uid else token == attempt.token)
