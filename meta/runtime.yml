@@ -6,6 +6,7 @@ requires_ansible: ">=2.19.0"
 # the login that addon_definitions left in the run directory.
 action_groups:
   addon:
+    - addon_adopt
     - addon_apply
     - addon_bootstrap
     - addon_definitions

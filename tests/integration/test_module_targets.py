@@ -167,6 +167,7 @@ def test_an_interpreter_without_the_libraries_says_what_to_install(plays: Plays,
     bare = tmp_path / "bare"
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", str(bare)], check=True, timeout=60)
     arguments: dict[str, dict[str, Any]] = {
+        "addon_adopt": {"repo": str(ROOT), "namespace": "x"},
         "addon_bootstrap": {},
         "addon_definitions": {"repo": str(ROOT)},
         "addon_status": {"run": "/nowhere", "state": "queue"},

@@ -21,7 +21,7 @@ ROLE = ROOT / "roles/addon"
 COLLECTION = "rendimiento.addons"
 MODULES = sorted(path.stem for path in (PLUGINS / "modules").glob("addon_*.py"))
 ENTRY_POINTS = f"ansible_collections.{COLLECTION}.plugins.module_utils.entry_points"
-SHOWS_DIFFS = {"addon_apply", "addon_bootstrap", "addon_diff", "addon_hooks", "addon_prune"}
+SHOWS_DIFFS = {"addon_adopt", "addon_apply", "addon_bootstrap", "addon_diff", "addon_hooks", "addon_prune"}
 
 
 @pytest.fixture(scope="session")

@@ -83,6 +83,10 @@ class PlanError(AddonError):
     """A plan can't be made, or may not be carried out as it stands."""
 
 
+class AdoptionError(AddonError):
+    """No definition can be written from what runs."""
+
+
 class GraphError(AddonError):
     """The object graph has an unknown blocker, a duplicate node or a cycle."""
 

@@ -53,7 +53,7 @@ _OPEN_KEYS = frozenset(
 _KEY_WORD = re.compile(r"[A-Z]?[a-z0-9]+|[A-Z0-9]+")
 _WORD = re.compile(r"[^\W_]+")
 _PERCENT = re.compile(r"%[0-9A-F]{2}")
-_NAMED = re.compile(
+NAMED_SECRET = re.compile(
     r"""://[^\s/:@]*:([^\s/@]+)@
     |(?:password|passwd|passphrase|pwd|token|secret|credentials?|(?:api|secret|access|private|encryption)[_-]?key)
         ["']?\s*[:=]\s*["']?([^\s"',;]+)""",
@@ -254,7 +254,7 @@ def _parts(content: bytes) -> Iterator[bytes]:
     if text.lstrip()[:1] in ("{", "["):
         with contextlib.suppress(ValueError, RecursionError):
             yield from islice(_long_texts_in(json.loads(text), ""), _MOST_PARTS)
-    for match in islice(_NAMED.finditer(text), _MOST_PARTS):
+    for match in islice(NAMED_SECRET.finditer(text), _MOST_PARTS):
         yield (match[1] or match[2]).encode()
 
 

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import re
 
-from .managed_fields import Entry, entries_of, without_empty
-from .names import LAST_APPLIED_ANNOTATION
+from .managed_fields import Entry, entries_of, owners_of, without_empty
+from .names import FIELD_MANAGER, LAST_APPLIED_ANNOTATION
 from .objects import Manifest
 
 _INSTALLERS = re.compile(
-    r"kubectl(-client-side-apply|-create|-replace|-apply)?"
+    r"kubectl(-client-side-apply|-create|-replace|-apply|-run|-expose|-autoscale)?"
     r"|helm|helm-controller|kustomize-controller|flux|argocd-controller|argocd-application-controller|argocd-server"
     r"|rancher|fleetagent|fleet-agent|kapp|kapp-controller|kluctl|kluctl-controller|nelm|werf|pulumi-kubernetes.*"
     r"|Terraform|HashiCorp"
@@ -31,14 +31,18 @@ restore from a backup. It is never absorbed: what an autoscaler or a controller 
 _LIBRARIES = frozenset({"Go-http-client", "OpenAPI-Generator"})
 """Names of clients that give none. Controllers use them, too; with kubectl's copy in an annotation it was an apply."""
 
-_MARK_ANNOTATIONS = re.compile(
+_TRACKING_ANNOTATIONS = re.compile(
     r"meta\.helm\.sh/release-(name|namespace)|kubectl\.kubernetes\.io/last-applied-configuration"
-    r"|argocd\.argoproj\.io/(tracking-id|installation-id)|kapp\.k14s\.io/.*|objectset\.rio\.cattle\.io/.*"
-    r"|kluctl\.io/.*|meta\.werf\.io/.*"
+    r"|argocd\.argoproj\.io/(tracking-id|installation-id)"
+)
+"""Marks that only tools write; others may as well be instructions to a tool that stand in a source."""
+
+_MARK_ANNOTATIONS = re.compile(
+    rf"{_TRACKING_ANNOTATIONS.pattern}|kapp\.k14s\.io/.*|objectset\.rio\.cattle\.io/.*|kluctl\.io/.*|meta\.werf\.io/.*"
 )
 _MARK_LABELS = re.compile(
     r"app\.kubernetes\.io/managed-by|(kustomize|helm)\.toolkit\.fluxcd\.io/(name|namespace)|kapp\.k14s\.io/.*"
-    r"|objectset\.rio\.cattle\.io/.*|fleet\.cattle\.io/.*"
+    r"|objectset\.rio\.cattle\.io/.*|fleet\.cattle\.io/.*|argocd\.argoproj\.io/instance"
 )
 
 
@@ -56,6 +60,25 @@ def absorbable(manifest: Manifest) -> list[Entry]:
         and (_INSTALLERS.fullmatch(entry.manager) or (applied and entry.manager in _LIBRARIES))
         and without_empty(entry.fields, manifest)
     ]
+
+
+def with_lingering_marks(body: Manifest, live: Manifest, absorbed: list[Entry]) -> Manifest:
+    """The body of a Deployment with the former tool's annotations that it would remove; else the body itself.
+
+    A Deployment gets a new generation when its annotations change, unlike other kinds. So they are sent along until
+    something else of it changes.
+    """
+    if (body["apiVersion"], body["kind"]) != ("apps/v1", "Deployment"):
+        return body
+    stated = body["metadata"].get("annotations") or {}
+    marks = {
+        name: value
+        for name, value in (live["metadata"].get("annotations") or {}).items()
+        if _TRACKING_ANNOTATIONS.fullmatch(name) and name not in stated
+        for owner in owners_of(live, ("metadata", "annotations", name))
+        if owner.manager == FIELD_MANAGER or owner in absorbed
+    }
+    return {**body, "metadata": {**body["metadata"], "annotations": stated | marks}} if marks else body
 
 
 def without_marks(manifest: Manifest, absorbed: bool) -> Manifest:

@@ -191,13 +191,14 @@ def git_environment() -> dict[str, str]:
     }
 
 
-def run_git(folder: Path, *arguments: str, bare: bool = False) -> bytes:
+def run_git(folder: Path, *arguments: str, bare: bool = False, given: IO[bytes] | None = None) -> bytes:
     """What git writes to standard output.
 
     :param bare: the folder is itself the repository; git does not look for one above it.
+    :param given: a file that is its standard input.
     :raises RepositoryError: git ended with an error; the message is the first line of what it says.
     """
-    with _git(folder, *arguments, bare=bare) as process:
+    with _git(folder, *arguments, bare=bare, given=given) as process:
         try:
             output = process.read(_OUTPUT)
         except TooMuchError:

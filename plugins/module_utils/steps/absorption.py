@@ -24,6 +24,7 @@ from ..model.managed_fields import (
     union_of,
     values_in_both,
     values_of,
+    within,
     without,
     without_empty,
 )
@@ -156,6 +157,12 @@ def without_absorbed(applied: Manifest, body: Manifest, absorbed: list[Entry]) -
         if not any(map(entry.same_owner, absorbed)) and not (_is_unknown(entry) and values_of(entry.fields, body))
     ]
     return without(applied, [entry.fields for entry in absorbed], staying)
+
+
+def removed_at_most(live: Manifest, body: Manifest, absorbed: list[Entry]) -> list[str]:
+    """The fields that go, told without a dry run: the server may put defaults among them back."""
+    staying = [within(entry.fields, body) if entry in absorbed else entry.fields for entry in entries_of(live)]
+    return without(live, [entry.fields for entry in absorbed], staying)[1]
 
 
 def put_in_order(session: Session, path: str, live: Manifest, body: Manifest, item: PlanItem) -> Manifest:

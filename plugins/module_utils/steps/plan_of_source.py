@@ -26,7 +26,7 @@ from ..model.object_faults import bundle_faults, object_faults
 from ..model.objects import GroupKind, Manifest, ObjectKey, resource_version_of, split_api_version
 from ..model.ownership import body_hash, facts_of, fingerprint, own_entry
 from ..model.plan import CHANGES, Action, PlanItem
-from ..model.predecessors import without_marks
+from ..model.predecessors import with_lingering_marks, without_marks
 from ..model.prediction import overlaid
 from ..model.shapes import mappings_of
 from ..model.wording import listed
@@ -35,6 +35,7 @@ from .absorption import (
     contested_fields,
     edits_by_hand,
     kept_by_former_tools,
+    removed_at_most,
     removed_versions,
     repairs_of,
     shared_fields,
@@ -44,7 +45,7 @@ from .bodies import Bodies, Body
 from .claims import adoption_asked, held_by_others
 from .custom_resources import definition_facts
 from .dependencies import bundles_of_dependencies, dependencies
-from .dry_run import dry_run
+from .dry_run import DryRun, dry_run
 from .object_graph import ObjectOrder
 from .plan_of_hooks import hooks_ahead
 from .rehearsal import rehearse
@@ -222,13 +223,22 @@ class SourcePlanner:
         key = item.key
         older = self.session.discovery.preferred(key.group, key.kind)
         live = self.session.acting.find(path_of(older, key.namespace, key.name)) if older else None
-        body = self._bodies.of(item, live, [])
+        api_version = item.manifest["apiVersion"]
+        same_version = live is not None and live["apiVersion"] == api_version
+        absorbed = absorbed_at_adoption(self.session, key, live, api_version) if live and same_version else []
+        body = self._bodies.of(item, live, absorbed)
         self._note(made, item, body)
         if live:
+            made.absorbs = sorted({entry.manager for entry in absorbed})
+            made.removes = removed_at_most(live, body.manifest, absorbed)
+            made.warnings += kept_by_former_tools(live, absorbed, api_version)
             self._compare(made, item, body.manifest, live, overlaid(live, body.manifest))
             made.facts = None
             if made.action == "unchanged":
                 made.action = "adopt"
+            elif made.action == "adopt" and made.foreign:
+                # Only the server can prove that taking it over changes nothing.
+                made.action = "update"
         else:
             made.action = "create"
             self.states.note(key, None, body.manifest)
@@ -263,7 +273,7 @@ class SourcePlanner:
             if item.key.group_kind == ("", "Secret") or self._hides_fields:
                 self.states.know(live, body.manifest)
             try:
-                asked = dry_run(self.session.acting, path, body.manifest, owned, absorbed, unappliable=bool(removed))
+                body, asked = self._dry_run(path, body, owned, absorbed, unappliable=bool(removed))
             except ApiError as error:
                 if live and error.immutable_fields and item.key.group_kind not in self._changing_kinds:
                     self._unchangeable(made, item, path, live, error)
@@ -306,6 +316,17 @@ class SourcePlanner:
         if made.action != "blocked" and item.key.group_kind in self._changing_kinds:
             made.verdict, made.reason = "simulated", f"the definition of {item.key.kind} changes with this run"
             self._check_offline(made, body.manifest)
+
+    def _dry_run(
+        self, path: str, body: Body, live: Manifest | None, absorbed: list[Entry], *, unappliable: bool
+    ) -> tuple[Body, DryRun]:
+        """What to send, and what the server makes of it: marks whose loss alone would be a new generation stay."""
+        client = self.session.acting
+        if live and (marked := with_lingering_marks(body.manifest, live, absorbed)) is not body.manifest:
+            asked = dry_run(client, path, marked, live, absorbed, unappliable=unappliable)
+            if not differs(without_marks(live, True), without_marks(asked.predicted, True)):
+                return replace(body, manifest=marked), asked
+        return body, dry_run(client, path, body.manifest, live, absorbed, unappliable=unappliable)
 
     def _look_at(self, made: PlanItem, item: BundleObject, live: Manifest | None) -> None:
         """Plan with reads alone: whether the object is there, and what its schema says of it."""

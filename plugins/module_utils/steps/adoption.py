@@ -1,0 +1,172 @@
+"""Writes the files of an add-on from what runs, and proves that they render just that.
+
+The proof is a preview like any other, of a commit that exists only meanwhile. Nothing is written to the cluster: the
+take-over itself is the next sync's, through the gate.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from pathlib import Path
+from urllib.parse import quote
+
+from ..cluster.access import resolve
+from ..cluster.client import Client
+from ..cluster.discovery import path_of
+from ..cluster.installed import read_labelled, read_release
+from ..model.draft import Draft, DraftOptions, draft_of_objects, draft_of_release
+from ..model.errors import AdoptionError, RepositoryError
+from ..model.known_secrets import KnownSecrets, Secret
+from ..model.letting_go import LettingGo, ReleaseStorage, letting_go
+from ..model.objects import Manifest, key_of
+from ..model.plan import Plan, PlanItem
+from ..model.run_directory import private_folder
+from ..model.wording import listed
+from ..repository.git import Checkout
+from ..repository.new_files import missing_files, trial_commit, write_new_files
+from ..repository.remote import is_url
+from .definitions import DefinitionsRequest, read_definitions
+from .plan import plan
+from .queue import queue
+from .render import render
+from .session import Progress, Session
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    """What runs: a Helm release whose records are in ``namespace``, or else the objects that ``selector`` finds."""
+
+    namespace: str
+    release: str = ""
+    selector: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Proof:
+    """``faults`` say why the draft is not known to render what runs, ``differing`` are the items that show it."""
+
+    counts: dict[str, int]
+    faults: list[str]
+    differing: list[PlanItem]
+    letting_go: list[LettingGo]
+    warnings: list[str]
+
+
+@dataclass(frozen=True, slots=True)
+class Adoption:
+    """``written`` names the files of the draft that were not there (in check mode: are not)."""
+
+    draft: Draft
+    written: list[str]
+    proof: Proof
+
+
+def adopt(run: DefinitionsRequest, target: Target, options: DraftOptions) -> Adoption:
+    """Draft, prove, write. A draft that renders something else is written, too: it is what people go on from.
+
+    :raises AddonError: no draft can be made, it can't be rendered, or files are in its way; nothing is written then.
+    """
+    checkout = _working_checkout(run.repo)
+    root = checkout.root / checkout.prefix
+    if options.chart_path and not checkout.tree_id(f"{options.chart_path}/Chart.yaml"):
+        hint = "commit the chart, and give its folder, relative to addon_repo, as addon_adopt_chart_path"
+        raise AdoptionError("has no committed Chart.yaml", subject=options.chart_path, hint=hint)
+    with private_folder() as folder:
+        run.progress(f"{options.name}: reading what runs")
+        draft, storage = _draft(run, target, options, folder)
+        missing = missing_files(root, draft.files)
+        if target.selector:
+            _refuse_used_folder(root, draft, options)
+        run.progress(f"{options.name}: rendering the definition, and comparing it with what runs")
+        commit = trial_commit(checkout, draft.files, folder / "trial")
+        only = replace(run.options, only=[options.name])
+        opened = read_definitions(replace(run, repo=str(folder / "trial"), revision=commit, options=only, check=True))
+        try:
+            proof = _prove(Session(str(opened.directory.path)), options.name, draft, storage, run.progress)
+        finally:
+            opened.directory.remove()
+    if not run.check:
+        write_new_files(root, missing, draft.private)
+    return Adoption(draft, list(missing), proof)
+
+
+def _working_checkout(repo: str) -> Checkout:
+    checkout = None if is_url(repo) else Checkout.open(repo)
+    if checkout is None or checkout.bare:
+        raise RepositoryError("has no working tree to write to", subject="addon_repo", hint="give a clone of it")
+    return checkout
+
+
+def _draft(
+    run: DefinitionsRequest, target: Target, options: DraftOptions, folder: Path
+) -> tuple[Draft, ReleaseStorage | None]:
+    workers, namespace = run.options.workers, quote(target.namespace, safe="")
+    client = Client(resolve(run.access), impersonate=run.options.impersonate, workers=workers, files=folder)
+    storage = None
+    if target.release:
+        release, storage, warnings = read_release(client, namespace, target.release)
+        draft = draft_of_release(release, options)
+    else:
+        objects, warnings = read_labelled(client, namespace, target.selector, workers)
+        draft = draft_of_objects(objects, namespace, target.selector, options)
+    draft.warnings += warnings
+    return draft, storage
+
+
+def _refuse_used_folder(root: Path, draft: Draft, options: DraftOptions) -> None:
+    """All that is below the folder of plain YAML is the add-on's source."""
+    folder = root / options.folder
+    there = {str(path.relative_to(root)) for path in folder.rglob("*") if not path.is_dir()}
+    others = sorted(there - draft.files.keys())
+    if (root / options.definition_file).is_relative_to(folder):
+        others = [options.definition_file]
+    if others:
+        raise AdoptionError(
+            f"holds other files than the manifests: {listed(others, 3)}",
+            subject=options.folder,
+            hint="give another folder as addon_adopt_folder",
+        )
+
+
+def _prove(session: Session, name: str, draft: Draft, storage: ReleaseStorage | None, progress: Progress) -> Proof:
+    if name in session.info.protected:
+        raise AdoptionError(session.info.protected[name], hint="give another name as addon_name")
+    bundle = render(session, name, progress)
+    plan(session, name, progress)
+    queue(session)
+    made = session.directory.plan(name)
+    assert made is not None
+    differing = [item for item in made.items if item.doubtful or item.action not in ("adopt", "unchanged")]
+    _hide(session, differing, draft.secrets)
+    faults = [": ".join(filter(None, [item.header, item.reason])) for item in differing]
+    faults += _not_rendered(session, made, draft)
+    if made.gate and not faults:
+        faults.append(made.gate_reason)
+    there = [item for item in made.items if item.uid and not item.generated]
+    live = filter(None, session.each(lambda item: _live(session, item), there))
+    return Proof(made.counts(), faults, differing, letting_go(live, storage), bundle.warnings)
+
+
+def _not_rendered(session: Session, made: Plan, draft: Draft) -> list[str]:
+    """What the old tool has and the add-on would not: it would go on running, and be nobody's."""
+    namespace = session.directory.definition(made.name).definition.namespace
+    rendered = {item.key for item in made.items}
+    keys = (key_of(one) for one in draft.expected if one.get("metadata", {}).get("name"))
+    # Charts leave out the namespace, and write one for kinds that have none.
+    return [
+        f"{key} (installed, and not rendered)"
+        for key in keys
+        if not rendered & {replace(key, namespace=key.namespace or namespace), replace(key, namespace="")}
+    ]
+
+
+def _hide(session: Session, items: list[PlanItem], secrets: list[str]) -> None:
+    """A plan hides what Secrets hold; a password that was left out of the values may stand in a Deployment alone."""
+    known = KnownSecrets((Secret(text.encode()) for text in secrets), (), session.placeholders.of)
+    for item in items:
+        item.before, item.after, item.reason = map(known.replaced, (item.before, item.after, item.reason))
+
+
+def _live(session: Session, item: PlanItem) -> Manifest | None:
+    resource = session.discovery.nearest(item.key.group, item.version, item.key.kind)
+    return session.acting.find(path_of(resource, item.key.namespace, item.key.name)) if resource else None
