@@ -14,4 +14,5 @@ action_groups:
     - addon_hooks
     - addon_prune
     - addon_render
+    - addon_request_sync
     - addon_status

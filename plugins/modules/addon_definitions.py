@@ -18,10 +18,13 @@ description:
   - Records are never deleted here, and a repository, revision or folder that can't be read changes nothing.
   - Without the preparation by M(rendimiento.addons.addon_bootstrap), this step fails. In check mode it goes on, as if
     there were no records yet.
+  - With O(expect_plan) or O(expect_digest) the run is bound to a review. An add-on that moved since, or that has
+    changes and was not reviewed, ends as Error, and nothing of it is applied.
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._cluster
   - rendimiento.addons._cluster.state_namespace
+  - rendimiento.addons._review
 options:
   repo:
     description:
@@ -100,6 +103,12 @@ options:
       - If empty, C(rendimiento-addons/sources) in E(XDG_CACHE_HOME) or C(~/.cache); where that can't be written,
         nothing is kept.
     type: path
+    default: ''
+  started_by:
+    description:
+      - Who or what started the run, for the history of the records.
+      - If empty, the job of AWX, GitHub Actions, GitLab or Jenkins that the environment tells, else C(account@host).
+    type: str
     default: ''
 requirements:
   - git (the program), on the host that runs this step and M(rendimiento.addons.addon_render)

@@ -111,6 +111,7 @@ gate:
     - What holds the plan back, empty when nothing does.
     - V(refused) when an object is blocked or unknown, or a hook can't run,
       V(adoption) when it would take over what already runs, V(manual-sync) when changes wait for a sync request.
+      V(review) when it is not the plan that the run expects.
   returned: always, V(null) when the module fails
   type: str
   sample: adoption

@@ -220,7 +220,7 @@ message:
   sample: ''
 addons:
   description: The add-ons of the run, by name. The same is set as the stat C(addon_summary), and written to
-    O(summary_file).
+    O(summary_file). A preview with O(plan_file) also sets the stat C(addon_plan), the plan without any content.
   returned: if O(state=summary), V(null) when it fails
   type: dict
   contains:

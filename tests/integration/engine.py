@@ -14,6 +14,7 @@ from typing import Any
 from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import AccessOptions
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.bundle import Bundle
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import AddonError
+from ansible_collections.rendimiento.addons.plugins.module_utils.model.expectation import Expectation
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.masking import Mask
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import DEFAULT_STATE_NAMESPACE
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.outcome import Outcome
@@ -31,7 +32,9 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.plan impo
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.prune import prune
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.queue import queue
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.render import render
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps.review_files import ReviewFiles
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.session import Progress, Session
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps.summary import summarise
 from local_cluster import Cluster
 from tests.integration.gitops import Repository
 
@@ -87,6 +90,8 @@ class Engine:
     helm: str = ""
     state_namespace: str = DEFAULT_STATE_NAMESPACE
     progress: Progress = field(default=lambda _line: None)
+    expectation: Expectation | None = None
+    plan_file: str = ""
 
     def run(
         self, *, check: bool, meanwhile: Callable[[], object] = lambda: None, only: Sequence[str] = ()
@@ -97,7 +102,10 @@ class Engine:
         """
         session = self._open(check, only)
         try:
-            return _run(session, self.progress, check, meanwhile)
+            runs = _run(session, self.progress, check, meanwhile)
+            if self.plan_file:
+                summarise(session, [], "", True, ReviewFiles(plan=self.plan_file))
+            return runs
         finally:
             session.directory.remove()
 
@@ -133,6 +141,7 @@ class Engine:
                 check=check,
                 process=os.getpid(),
                 progress=_say_nothing,
+                expectation=self.expectation,
             )
         )
         return Session(str(opened.directory.path))
@@ -209,6 +218,8 @@ def _sync(session: Session, name: str, progress: Progress) -> None:
     match made.gate:
         case "adoption":
             end(session, name, "Blocked", made.gate_reason)
+        case "review":
+            end(session, name, "Error", made.gate_reason)
         case "manual-sync":
             end(session, name, "OutOfSync", made.gate_reason)
         case _:

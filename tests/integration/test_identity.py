@@ -80,7 +80,9 @@ def test_addons_are_installed_as_the_acting_account_only(story: Story) -> None:
 
 def test_addons_are_read_as_the_acting_account_only(story: Story) -> None:
     looked_at = [request for request in story.acting.requests.on_objects if request.resource]
-    assert {request.user for request in looked_at} == {ACTING}
+    assert looked_at
+    # The caller asks who it is, for the history.
+    assert [request.resource for request in looked_at if request.user != ACTING] == ["selfsubjectreviews"]
 
 
 def test_records_and_locks_are_the_callers(story: Story) -> None:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import os
+
+from ..model.expectation import read_expectation
+from ..model.history import job_of
 from ..model.run_directory import RunInfo, RunOptions
 from ..model.wording import listed, printable
 from ..steps.definitions import DefinitionsRequest, facts_of_record, read_definitions
 from .invocation import Invocation, Parameters, Result
-from .options import ACCESS_SPEC, STATE_NAMESPACE_SPEC, access_options
+from .options import ACCESS_SPEC, EXPECTATION_SPEC, STATE_NAMESPACE_SPEC, access_options
 
 _NAMES = 10
 _READ = "a definition is a .yaml or .yml file directly in it"
@@ -14,6 +18,7 @@ _READ = "a definition is a .yaml or .yml file directly in it"
 ARGUMENT_SPEC = {
     **ACCESS_SPEC,
     **STATE_NAMESPACE_SPEC,
+    **EXPECTATION_SPEC,
     "repo": {"type": "str", "required": True},
     "revision": {"type": "str", "default": ""},
     "path": {"type": "str", "default": "addons"},
@@ -25,6 +30,7 @@ ARGUMENT_SPEC = {
     "kustomize_allow": {"type": "list", "elements": "str", "choices": ["remote", "helm", "plugins"], "default": []},
     "program_seconds": {"type": "int", "default": 120},
     "cache_dir": {"type": "path", "default": ""},
+    "started_by": {"type": "str", "default": ""},
 }
 
 RETURNS = (
@@ -51,10 +57,12 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
                 kustomize_allow=parameters["kustomize_allow"],
                 program_seconds=max(1, parameters["program_seconds"]),
                 cache=parameters["cache_dir"],
+                started_by=parameters["started_by"] or job_of(os.environ),
             ),
             check=invocation.check,
             process=invocation.process,
             progress=invocation.progress,
+            expectation=read_expectation(parameters["expect_plan"], parameters["expect_digest"]),
         )
     )
     info = opened.info

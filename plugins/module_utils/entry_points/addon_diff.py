@@ -39,7 +39,7 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
     session, name = open_session(parameters["run"]), parameters["name"]
     made = plan(session, name, invocation.progress)
     told = told_items(made)
-    held = session.directory.outcome(name).locked and made.gate in ("adoption", "manual-sync")
+    held = session.directory.outcome(name).locked and made.gate not in ("", "refused")
     return Result(
         changed=invocation.check and made.pending and not session.rests(name),
         values={

@@ -96,4 +96,5 @@ def _summary(session: Session, parameters: Parameters) -> Result:
     if summary.failure:
         # Ansible prints the whole result of a failed task, and takes no statistics from it.
         return Result(values={"addons": None}, report=summary.table, failure=summary.failure)
-    return Result(values={"addons": summary.addons}, report=summary.table, stats={"addon_summary": summary.addons})
+    stats = {"addon_summary": summary.addons} | ({"addon_plan": summary.plan} if summary.plan else {})
+    return Result(values={"addons": summary.addons}, report=summary.table, stats=stats)

@@ -44,6 +44,8 @@ STATE_NAMESPACE_SPEC: dict[str, Any] = {
     "state_namespace": {"type": "str", "default": DEFAULT_STATE_NAMESPACE},
 }
 
+EXPECTATION_SPEC: dict[str, Any] = {"expect_plan": {"type": "raw"}, "expect_digest": {"type": "raw"}}
+
 RUN_SPEC: dict[str, Any] = {"run": {"type": "path", "required": True}}
 
 STEP_SPEC: dict[str, Any] = {**RUN_SPEC, "name": {"type": "str", "required": True}}

@@ -39,7 +39,7 @@ class Outcome:
     although the add-on went on; ``completed`` are the Jobs that were seen to have done their work; ``held_back`` are
     the objects that were not applied since they wait for others, with the reason. ``unrecorded`` holds what could not
     be written to the record or released: it fails the summary, since ``end`` and ``release`` never fail themselves.
-    ``notes`` tell what the inventory lets go of, and why.
+    ``notes`` tell what the inventory lets go of, and why. ``digest`` is what an approval of its changes has to name.
     """
 
     name: str
@@ -49,6 +49,7 @@ class Outcome:
     skipped: str = ""
     dropped: bool = False
     pending: bool = False
+    digest: str = ""
     unknown: int = 0
     locked: bool = False
     inventory_ahead: bool = False
@@ -78,6 +79,7 @@ class Outcome:
         self.kept = [ObjectResult(item.key, item.reason) for item in plan.with_action("keep")]
         self.notes = list(plan.notes)
         self.pending = plan.pending
+        self.digest = plan.digest
         self.rights = plan.rights
 
     def count(self, action: str) -> int:

@@ -10,7 +10,7 @@ from typing import Any
 
 from .inventory import AppliedFacts
 from .jobs import has_completed
-from .keyed_hash import keyed_hash
+from .keyed_hash import canonical_json, keyed_hash
 from .names import FIELD_MANAGER
 from .objects import Manifest
 
@@ -74,10 +74,17 @@ def fingerprint(key: bytes, manifest: Manifest) -> str:
     entries = [entry for entry in metadata.get("managedFields") or [] if not entry.get("subresource")]
     if gathered:
         entries = [entry for entry in entries if entry.get("manager") != _AGGREGATOR]
-    metadata["managedFields"] = [{name: value for name, value in entry.items() if name != "time"} for entry in entries]
+    # The server sorts the entries by their times.
+    metadata["managedFields"] = sorted(filter(None, map(_lasting, entries)), key=canonical_json)
     moving = ("status", "metadata", "rules") if gathered else ("status", "metadata")
     rest = {name: value for name, value in manifest.items() if name not in moving}
     return keyed_hash(key, [metadata, rest])
+
+
+def _lasting(entry: dict[str, Any]) -> dict[str, Any] | None:
+    """An entry without its time and the status, which is a field like others where a kind has no such subresource."""
+    fields = entry.get("fieldsV1") or {}
+    return None if fields.keys() == {"f:status"} else {**entry, "fieldsV1": {**fields, "f:status": None}, "time": None}
 
 
 def body_hash(key: bytes, manifest: Manifest) -> str:

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
+from .approval import Approval
 from .difference import Difference, difference
 from .field_rules import Path
 from .hooks import Event
@@ -106,7 +107,8 @@ class PlanItem:
     can't be changed and that this one needs. ``in_the_way`` is the webhook configuration that refuses the object
     for now, or who should answer it, which a sync changes or deletes before it comes to the object. ``forbidden``
     is the action, as far as it is known, that could not be checked since a right is missing. ``layer`` counts from
-    1: what the object waits for is in the layers before. ``event`` is set for a hook.
+    1: what the object waits for is in the layers before. ``inputs`` are digests of what it was planned from:
+    ``source``, ``inventory`` and ``live``. ``event`` is set for a hook.
     """
 
     key: ObjectKey
@@ -144,6 +146,7 @@ class PlanItem:
     patch: list[dict[str, Any]] = field(default_factory=list)
     facts: AppliedFacts | None = None
     kept_as: EntryState = "stale"
+    inputs: dict[str, str] = field(default_factory=dict)
     digest: str = ""
 
     @property
@@ -226,8 +229,9 @@ class HookPlan:
         return [f"skipHooks leaves out {names}: what they would make or check is missing"] if self.skipped else []
 
 
-Gate = Literal["", "refused", "adoption", "manual-sync"]
-"""What holds a plan back: ``refused`` ends as Error, ``adoption`` as Blocked, ``manual-sync`` as OutOfSync."""
+Gate = Literal["", "refused", "adoption", "review", "manual-sync"]
+"""What holds a plan back: ``refused`` and ``review`` end as Error, ``adoption`` as Blocked,
+``manual-sync`` as OutOfSync."""
 
 
 @dataclass(slots=True)
@@ -240,6 +244,9 @@ class Plan:
     or is not this add-on's, any more; ``notes`` say why where that is no matter of course. ``unknown`` tells of
     which kinds there may be objects of an add-on without a record that could not be looked for, and why. ``gate`` holds
     it back, ``gate_reason`` says why. ``rights`` are those that are missing to carry it out.
+
+    ``approval`` is what it is carried out under, if it needs one, and ``sync_request`` the record's counter when it was
+    judged. Of a plan that was made anew, ``first`` is what the run's first one would have done.
     """
 
     name: str
@@ -253,6 +260,9 @@ class Plan:
     digest: str = ""
     gate: Gate = ""
     gate_reason: str = ""
+    approval: Approval | None = None
+    first: Approval | None = None
+    sync_request: int = 0
     replan_reason: str = ""
     rights: RightsReport = field(default_factory=RightsReport)
     hooks: HookPlan = field(default_factory=HookPlan)
@@ -263,6 +273,11 @@ class Plan:
     @property
     def changes(self) -> list[PlanItem]:
         return [item for item in self.items if item.action in CHANGES]
+
+    @property
+    def acts(self) -> bool:
+        """Whether there is something in it to agree to."""
+        return bool(self.changes or self.hooks.due)
 
     @property
     def unsettled(self) -> list[PlanItem]:

@@ -40,7 +40,7 @@ def _addon(addon: ReviewedAddon) -> dict[str, Any]:
         "gateReason": plan.gate_reason if plan else "",
         "missingRights": [_missing(right) for right in plan.rights.missing] if plan else [],
         "revision": addon.revision,
-        "digest": plan.digest if plan else "",
+        "digest": plan.digest if plan else addon.outcome.digest,
         "bundleDigest": plan.bundle_digest if plan else "",
         "counts": plan.counts() if plan else {},
         "warnings": addon.warnings,
@@ -60,6 +60,7 @@ def _item(item: PlanItem) -> dict[str, Any]:
     }
     yields = [{"field": one.field, "manager": one.manager, "reason": one.reason} for one in item.yields]
     details: dict[str, Any] = {"layer": item.layer, "reason": item.reason, "warnings": item.warnings, "yields": yields}
+    details["inputs"] = item.inputs
     if item.action != "unchanged":
         details |= {
             "event": item.event,

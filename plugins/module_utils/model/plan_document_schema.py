@@ -65,13 +65,21 @@ _PATCH = _list(
 )
 
 _ITEM = _record(
-    "What happens to one object. An unchanged one has object, action, verdict and digest, and layer, reason, "
+    "What happens to one object. An unchanged one has object, action, verdict and digest, and inputs, layer, reason, "
     "warnings and yields, if there are any; of the others, fields that are empty are left out.",
     {
         "object": _record("The object.", {**_IDENTITY, "version": _text("API version that it is sent in.")}),
         "action": _choice(get_args(Action), "What a sync does."),
         "verdict": _choice(get_args(Verdict), "How sure that is."),
-        "digest": _text("Keyed hash over the rendered object, the live one, and the action."),
+        "digest": _text("Keyed hash over the rendered object, the live one, its inventory entry, and the action."),
+        "inputs": _record(
+            "Keyed hashes of what it was planned from; they tell where it moved since a review.",
+            {
+                "source": _text("The rendered object."),
+                "inventory": _text("Its entry in the inventory."),
+                "live": _text("The live object without its status."),
+            },
+        ),
         "event": _choice(get_args(Event), "Of a hook: when it runs."),
         "layer": {
             "type": "integer",
@@ -113,7 +121,7 @@ _ITEM = _record(
     },
     optional=(
         "layer", "reason", "source", "owner", "takesOver", "shares", "yields", "absorbs", "removes", "repairs",
-        "event", "immutable", "cascade", "heldBy", "warnings", "patch",
+        "event", "immutable", "cascade", "heldBy", "warnings", "patch", "inputs",
     ),
 )  # fmt: skip
 
@@ -153,7 +161,7 @@ _ADDON = _record(
             ),
         ),
         "revision": _text("Chart and version, or commit, that was rendered; empty when nothing was."),
-        "digest": _text("Digest of the whole plan."),
+        "digest": _text("Digest of the whole plan, or of the drop of its record: what an approval names."),
         "bundleDigest": _text("Digest of what was rendered."),
         "counts": {
             "type": "object",

@@ -52,6 +52,7 @@ _VERDICT_WORDS = {
 _GATE_WORDS = {
     "refused": "Refused, an object can't be applied or could not be checked",
     "adoption": "Held back, it would take over or change what runs already",
+    "review": "Refused, it is not what was reviewed",
     "manual-sync": "Waits for somebody to ask for a sync",
 }
 
@@ -321,7 +322,8 @@ def _header(addon: ReviewedAddon, warnings: list[str]) -> list[str]:
         texts.append(code(outcome.message))
     if plan and addon.pending:
         gone = f" {counted(len(plan.gone), 'object')} of its inventory no longer exist." if plan.gone else ""
-        texts.append(f"{_counts(plan.items)}.{gone}")
+        digest = f" Digest {code(outcome.digest)}." if plan.comparable and outcome.digest else ""
+        texts.append(f"{_counts(plan.items)}.{gone}{digest}")
         for event in plan.hooks.events:
             hooks = [code(str(hook.key), 300) for hook in plan.hooks.due if hook.event == event]
             texts += [f"Runs at {event}: {listed(hooks, _LINES_OF_A_SORT)}."] if hooks else []

@@ -5,11 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from .approval import Approval
 from .bundle import Bundle
 from .errors import DocumentError
 from .inventory import Inventory
 from .json_fields import decode
 from .names import (
+    APPROVED_DIGEST_ANNOTATION,
     GITOPS_LABEL,
     PAUSED_ANNOTATION,
     PAUSED_REASON_ANNOTATION,
@@ -134,6 +136,26 @@ class Record:
     @property
     def applied_sync_request(self) -> int:
         return int(self.status.get("appliedSyncRequest") or 0)
+
+    @property
+    def sync_requested(self) -> bool:
+        """Whether a request is open: no sync for it has come to its end."""
+        return self.sync_request > self.applied_sync_request
+
+    @property
+    def approved_digest(self) -> str:
+        """Of the plan that the request is for, empty when it is for any."""
+        return self.annotations.get(APPROVED_DIGEST_ANNOTATION, "")
+
+    @property
+    def approval(self) -> Approval:
+        """What the last sync began under; without one, an approval that allows nothing."""
+        found: Approval = decode(Approval, self.status.get("approval") or {})
+        return found
+
+    @property
+    def history(self) -> list[dict[str, Any]]:
+        return self.status.get("history") or []
 
     def condition(self, kind: str) -> str:
         """``True``, ``False``, ``Unknown``, or empty when the condition was never set."""

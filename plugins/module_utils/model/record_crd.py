@@ -222,6 +222,9 @@ def _status_schema() -> JsonSchema:
             "world": {"type": "string", "description": "Keyed hash over what may change objects as they are written."},
             "lastSynced": moment,
             "appliedSyncRequest": counter,
+            "approval": _open_object(
+                {"digest": text, "source": text, "effects": {"type": "array", "items": text}, "request": counter}
+            ),
             "adopted": {"type": "boolean"},
             "appliedHash": {"type": "string", "description": "Digest of what was applied last."},
         }

@@ -23,6 +23,7 @@ from typing import Any, TypeVar
 from .bundle import Bundle
 from .definition import Definition
 from .errors import RunDirectoryError
+from .expectation import Expectation
 from .json_fields import decode, encode
 from .outcome import Outcome
 from .plan import Plan
@@ -52,6 +53,7 @@ class RunOptions:
     kustomize_allow: list[str] = field(default_factory=list)
     program_seconds: int = 120
     cache: str = ""
+    started_by: str = ""
 
 
 @dataclass(slots=True)
@@ -223,6 +225,12 @@ class RunDirectory:
     def save_record(self, record: Record) -> None:
         """One that moved since: a file of its own, as there may be hundreds and each moves a few times."""
         self._save(f"record/{record.name}.json", record)
+
+    def expectation(self) -> Expectation | None:
+        return self._load_optional("expectation.json", Expectation)
+
+    def save_expectation(self, expectation: Expectation) -> None:
+        self._save("expectation.json", expectation)
 
     def bundle(self, name: str) -> Bundle | None:
         return self._load_optional(f"bundle/{name}.json", Bundle)

@@ -15,6 +15,7 @@ from ..model.inventory import InventoryEntry
 from ..model.names import ADOPT_ANNOTATION, PROTECTED_KINDS
 from ..model.objects import Manifest, ObjectKey
 from ..model.plan import Plan, PlanItem
+from ..model.plan_digests import seal
 from .session import Session
 
 _ASK = f'annotate it in the source with {ADOPT_ANNOTATION}: "true"'
@@ -69,6 +70,7 @@ def settle_claims(session: Session, plan: Plan, claims: Claims) -> None:
 
     To judge a plan again changes nothing.
     """
+    actions = [item.action for item in plan.items]
     for item in plan.items:
         others = [name for name, objects in claims.sources.items() if item.key in objects and name != plan.name]
         if item.action in ("prune", "keep"):
@@ -95,6 +97,8 @@ def settle_claims(session: Session, plan: Plan, claims: Claims) -> None:
             _block(hook, f"is in two add-ons: here as a hook ({hook.source}) and in {others[0]}")
     if pruned := plan.with_action("prune"):
         _spare_what_others_hold(session, plan.name, pruned, claims)
+    if actions != [item.action for item in plan.items]:
+        seal(session.key, plan)
 
 
 def _spare_what_others_hold(session: Session, name: str, pruned: list[PlanItem], claims: Claims) -> None:

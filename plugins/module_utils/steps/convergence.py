@@ -9,16 +9,19 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ..cluster.client import ApiError, delete_options
-from ..model.errors import AddonError, ClusterError, DefinitionError
+from ..model.errors import AddonError, ClusterError, DefinitionError, PlanError
 from ..model.names import UNINSTALL_ANNOTATION
 from ..model.outcome import Outcome, Phase
 from ..model.record import Record
+from .approvals import unreviewed_drop
 from .dependencies import failed_dependency
+from .history import learn_caller
 from .lock import held, lock_of, take_lock
 from .queue import suspension
 from .records import COLLECTION, read_record, write_status
 from .session import Progress, Session
 from .status import status_after
+from .sync_requests import forget_approved_digest
 from .tombstones import bury, clear_tombstone, read_tombstone
 
 _NO_UNINSTALL = (
@@ -62,11 +65,14 @@ def begin(session: Session, name: str, progress: Progress) -> Beginning:
         session.rediscover()
     if record is None:
         raise ClusterError("its record was deleted during the run", addon=name, hint="run again")
+    learn_caller(session)
     if name in info.protected:
         raise DefinitionError(info.protected[name])
     if name in info.removed:
         if record.uninstall_mark:
             return Beginning(uninstall=True, reason=_NO_UNINSTALL)
+        if reason := unreviewed_drop(session, name):
+            raise PlanError(reason, addon=name)
         return Beginning(removed=True, reason="its definition left git")
     _resume(session, record)
     if session.rests(name):
@@ -102,6 +108,8 @@ def end(session: Session, name: str, phase: Phase, message: str) -> Outcome:
             changes = status_after(session, name, outcome)
             if changes:
                 write_status(session, name, changes)
+            if changes.get("appliedSyncRequest"):
+                forget_approved_digest(session, name)
     except AddonError as error:
         _unrecorded(session, outcome, error)
     return outcome

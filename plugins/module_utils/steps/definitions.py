@@ -21,6 +21,7 @@ from ..cluster.client import ApiError, Client
 from ..cluster.discovery import Discovery, discover
 from ..model.definition import Definition, dependency_order
 from ..model.errors import CacheError, CredentialError, DefinitionError, DocumentError, RepositoryError
+from ..model.expectation import Expectation
 from ..model.names import KEY_FIELD, KEY_SECRET, PREVIEWER_ROLE, RECORD_CRD, SOURCE_ANNOTATION
 from ..model.record import Record, record_manifest
 from ..model.run_directory import InvalidDefinition, RunDirectory, RunInfo, RunOptions, SourcedDefinition
@@ -29,6 +30,7 @@ from ..model.wording import listed
 from ..repository.git import Checkout
 from ..repository.remote import fetch, is_url
 from .acting_account import check_acting_account
+from .approvals import expect
 from .cluster_identity import from_elsewhere, read_cluster
 from .definition_files import DefinitionFiles, read_definition_files
 from .records import apply_record, bootstrap_error, list_records
@@ -55,6 +57,7 @@ class DefinitionsRequest:
     check: bool
     process: int
     progress: Callable[[str], None]
+    expectation: Expectation | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -183,6 +186,8 @@ def _open_run(
         process=mark_of(request.process, directory.path),
         cluster=cluster,
     )
+    if request.expectation:
+        expect(directory, info, request.expectation)
     _refuse_from_elsewhere(info, known)
     written = _write_records(client, checkout, files, info, known)
     _recall(client, info, known)

@@ -1,4 +1,4 @@
-"""The gates: what holds a plan back although it could be carried out, decided by plan and record alone."""
+"""The gates: what holds a plan back although it could be carried out, decided by plan, record and review alone."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from ..model.names import ADOPT_ANNOTATION
 from ..model.plan import Gate, Plan, PlanItem
 from ..model.record import Record
 from ..model.wording import listed
+from .approvals import Consent, seek_consent
 from .session import Session
 
 
@@ -18,7 +19,8 @@ def judge(session: Session, made: Plan, bundle: Bundle) -> None:
     """Set the gate that holds the plan back, the strictest first."""
     made.rights.keep_needed({item.key: item.action for item in made.items})
     definition = session.directory.definition(made.name).definition
-    case = _Case(made, bundle, definition, session.record(made.name))
+    consent = seek_consent(session, made, manual=definition.manual_sync)
+    case = _Case(made, bundle, definition, session.record(made.name), consent)
     made.gate, made.gate_reason = "", ""
     for gate, reason_of in _GATES:
         if reason := reason_of(case):
@@ -34,6 +36,7 @@ class _Case:
     bundle: Bundle
     definition: Definition
     record: Record
+    consent: Consent
 
     @property
     def foreign(self) -> list[PlanItem]:
@@ -122,13 +125,6 @@ def _changes_what_it_takes_over(case: _Case) -> str:
     )
 
 
-def _waits_for_a_request(case: _Case) -> str:
-    asked = case.record.sync_request > case.record.applied_sync_request
-    if not case.definition.manual_sync or not (case.made.changes or case.made.hooks.due) or asked:
-        return ""
-    return "changes wait for a sync: raise spec.syncRequest of the Addon"
-
-
 _GATES: tuple[tuple[Gate, Callable[[_Case], str]], ...] = (
     ("refused", _lacks_rights),
     ("refused", _refused),
@@ -138,7 +134,8 @@ _GATES: tuple[tuple[Gate, Callable[[_Case], str]], ...] = (
     ("adoption", _does_not_know_all),
     ("adoption", _changes_what_it_forgot),
     ("adoption", _changes_what_it_takes_over),
-    ("manual-sync", _waits_for_a_request),
+    ("review", lambda case: case.consent.unreviewed),
+    ("manual-sync", lambda case: case.consent.unrequested),
 )
 """What holds a plan back, with what says why, empty where it does not."""
 

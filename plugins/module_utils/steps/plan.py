@@ -7,10 +7,10 @@ Every object is dry-run by the API server. What can't be, because its namespace 
 from __future__ import annotations
 
 from ..model.bundle import Bundle
+from ..model.effects import approval_of
 from ..model.errors import PlanError
-from ..model.keyed_hash import keyed_hash
-from ..model.made_up import stable
 from ..model.plan import Plan, PlanItem
+from ..model.plan_digests import note_inputs, seal
 from .claims import Claims, settle_claims
 from .dependencies import changed_dependency
 from .failures import failure_kept
@@ -45,6 +45,7 @@ def plan(session: Session, name: str, progress: Progress) -> Plan:
         made = _plan(session, bundle, progress, known)
     if known:
         made.replan_reason = known.replan_reason
+        made.first = known.first or approval_of(session.key, known)
         settle_claims(session, made, Claims.of(session, session.directory.bundles()))
         judge(session, made, bundle)
         outcome = session.directory.outcome(name)
@@ -86,23 +87,12 @@ def _plan(session: Session, bundle: Bundle, progress: Progress, known: Plan | No
         notes=left.notes,
         unknown=left.unknown,
     )
-    bodies = {item.key: stable(item.manifest, item.second) for item in bundle.objects}
-    for item in made.items:
-        body = keyed_hash(session.key, bodies.get(item.key))
-        ownership = [
-            item.absorbs,
-            item.removes,
-            [one.title for one in item.repairs],
-            [[one.field, one.manager] for one in item.yields],
-        ]
-        facts = [item.key.to_json(), item.version, item.action, item.fingerprint, body, *ownership]
-        item.digest = keyed_hash(session.key, facts)
     if known and session.directory.outcome(bundle.name).hooks:
         _go_on_with(session, known, made)
     else:
         made.hooks = plan_hooks(session, bundle, operation_of(record, bundle, made.items))
-    digests = sorted(item.digest for item in (*made.items, *made.hooks.due))
-    made.digest = keyed_hash(session.key, [bundle.digest, digests])
+    note_inputs(session.key, made, bundle, record.inventory)
+    seal(session.key, made)
     made.rights = missing_rights(session, made, bundle, fresh=fresh)
     judge(session, made, bundle)
     return made

@@ -6,9 +6,12 @@ from dataclasses import dataclass, field
 
 from ..model.bundle import Bundle
 from ..model.errors import AddonError
+from ..model.history import STARTED
 from ..model.outcome import Outcome, Phase
 from ..model.plan import Plan
+from ..model.plan_digests import digest_of_drop
 from ..model.record import Record
+from .approvals import unreviewed_drop
 from .claims import Claims, settle_claims
 from .dependencies import failed_dependency
 from .gates import judge
@@ -27,6 +30,7 @@ class Queue:
 
 GATE_PHASES: dict[str, Phase] = {
     "adoption": "Blocked",
+    "review": "Error",
     "manual-sync": "OutOfSync",
 }
 
@@ -59,6 +63,9 @@ def queue(session: Session) -> Queue:
             result.converge.append(name)
     for name in info.removed:
         outcome = Outcome(name, phase="Pending", message="its definition left git", pending=True)
+        outcome.digest = digest_of_drop(session.key, session.record(name))
+        if reason := unreviewed_drop(session, name):
+            outcome.phase, outcome.message = "Error", reason
         session.directory.save_outcome(outcome)
         result.converge.append(name)
     return result
@@ -110,6 +117,7 @@ def _unrecorded(plan: Plan, bundle: Bundle | None, record: Record) -> bool:
         or "operation" in status
         or record.condition("Healthy") != "True"
         or status.get("observedGeneration") != record.generation
+        or (bool(record.history) and record.history[0].get("outcome") == STARTED)
         or status.get("appliedHash") != bundle.digest
         or status.get("renderKey") != bundle.render_key
         or inventory_after(record.inventory, plan) != record.inventory

@@ -11,6 +11,7 @@ from ..model.json_fields import encode
 from ..model.names import FIELD_MANAGER, RECORD_CRD, RECORD_GROUP, RECORD_PLURAL, RECORD_VERSION
 from ..model.objects import Manifest
 from ..model.record import Record
+from .history import history_ahead
 from .session import Session
 
 COLLECTION = f"/apis/{RECORD_GROUP}/{RECORD_VERSION}/{RECORD_PLURAL}"
@@ -110,7 +111,10 @@ def _replacing(old: Any, new: Any) -> Any:
 
 
 def write_ahead(session: Session, name: str) -> None:
-    """Put old and new together into the inventory, and note the operation, before the add-on's first change."""
+    """Put old and new together into the inventory, before the first change of this add-on in this run.
+
+    With it goes what else must outlive a kill: the operation, the run's entry in the history, and its approval.
+    """
     outcome = session.directory.outcome(name)
     bundle = session.directory.bundle(name)
     plan = session.directory.plan(name)
@@ -125,7 +129,7 @@ def write_ahead(session: Session, name: str) -> None:
     ahead = inventory.to_status()
     unknown = sum(1 for entry in inventory.entries.values() if entry.facts is None)
     _check_size(name, len(json.dumps(ahead)) + unknown * FACTS_BYTES)
-    status = {"objects": ahead}
+    status = {"objects": ahead, "history": history_ahead(session, name), "approval": encode(plan.approval)}
     if plan.hooks.operation and (bundle.hooks or record.operation):
         # Half of an adoption looks like half of an installation.
         status["operation"] = encode(record.operation_for(plan.hooks.operation, bundle))

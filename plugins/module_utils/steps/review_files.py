@@ -30,18 +30,8 @@ class ReviewFiles:
         return bool(self.preview or self.plan)
 
 
-def write_review(
-    session: Session,
-    files: ReviewFiles,
-    outcomes: list[Outcome],
-    facts: Mapping[str, dict[str, Any]],
-    plans: Mapping[str, Plan],
-) -> list[str]:
-    """Write the files that are wanted; why one could not be written, else nothing.
-
-    :param facts: phase and why by name, as in the summary.
-    """
-    review = _review(session, outcomes, facts, plans)
+def write_review(review: Review, files: ReviewFiles) -> list[str]:
+    """Write the files that are wanted; why one could not be written, else nothing."""
     failures = []
     if files.plan:
         content = json.dumps(plan_document(review), separators=(",", ":"))
@@ -62,9 +52,10 @@ def failure_to_write(path: str, content: str) -> str:
     return ""
 
 
-def _review(
+def review_of(
     session: Session, outcomes: list[Outcome], facts: Mapping[str, dict[str, Any]], plans: Mapping[str, Plan]
 ) -> Review:
+    """:param facts: phase and why by name, as in the summary."""
     info = session.info
     rendered = {bundle.name: (bundle.revision, bundle.warnings) for bundle in session.directory.bundles()}
     addons = []

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from ..cluster.client import ApiError
+from ..cluster.identity import user_of
 from ..model.bundle import Bundle
 from ..model.missing_rights import RightsReport
 from ..model.normalise import is_definition
@@ -22,7 +23,6 @@ from .session import Session
 
 _FILE = "rights.json"
 _REVIEWS = "/apis/authorization.k8s.io/v1"
-_WHO = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 _EVERYTHING = Right("*", "*", "", "*")
 
 
@@ -97,12 +97,8 @@ class _Answers:
         """Whose rights these are, in words."""
         account = self._session.info.options.impersonate
         if not account and not self._user:
-            try:
-                review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
-                self._user = self._session.acting.post(_WHO, review).body["status"]["userInfo"]["username"]
-            except ApiError:
-                return "the user of this run"
-        return account or self._user
+            self._user = user_of(self._session.acting)
+        return account or self._user or "the user of this run"
 
     def _granted(self, right: Right) -> bool:
         if right.namespace:

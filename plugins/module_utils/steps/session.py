@@ -26,6 +26,7 @@ from ..cluster.readiness_progress import PROGRESS_SECONDS
 from ..cluster.snapshot import Snapshot, take
 from ..cluster.write_permit import WritePermit
 from ..model.errors import ClusterError, RunDirectoryError
+from ..model.expectation import Expectation
 from ..model.field_rules import FieldRule
 from ..model.json_fields import decode, encode
 from ..model.masking import Mask, Placeholders
@@ -124,6 +125,11 @@ class Session:
     @cached_property
     def records(self) -> dict[str, Record]:
         return self.directory.records()
+
+    @cached_property
+    def expectation(self) -> Expectation | None:
+        """What was reviewed, ``None`` when the run is not bound to a review."""
+        return self.directory.expectation()
 
     def keep_record(self, record: Record) -> None:
         """Remember a record as it was read or written last."""

@@ -12,6 +12,7 @@ from ..model.outcome import Outcome
 from ..model.plan import APPLIES, Plan
 from ..model.record import Record
 from ..model.review import bounded, most_important, pending_items
+from .history import history_after
 from .inventories import inventory_after
 from .prune import prunable
 from .recorded_versions import latest_versions
@@ -21,7 +22,6 @@ _PREVIEW_ITEMS = 100
 _PREVIEW_DIFF_CHARACTERS = 3000
 _PREVIEW_FIELDS = 10
 _PREVIEW_BYTES = 250_000
-_HISTORY_ENTRIES = 10
 MESSAGE_CHARACTERS = 2000
 
 
@@ -40,12 +40,15 @@ def status_after(session: Session, name: str, outcome: Outcome) -> dict[str, Any
         "conditions": _conditions(record, plan, outcome, now),
     }
     if plan:
-        status |= _planned(session, record, plan, outcome, now)
+        status |= _planned(session, record, plan, outcome)
     changes = {field: value for field, value in status.items() if record.status.get(field) != value}
+    history = history_after(session, outcome, news=bool(changes.keys() & {"phase", "message", "appliedHash"}))
+    if history != record.history:
+        changes["history"] = history
     return {**changes, "lastSynced": now} if changes else {}
 
 
-def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome, now: str) -> dict[str, Any]:
+def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome) -> dict[str, Any]:
     bundle = session.directory.bundle(plan.name)
     status: dict[str, Any] = {}
     touched = outcome.inventory_ahead or outcome.phase == "Synced"
@@ -61,21 +64,14 @@ def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome, now
             "operation": None,
             # Only the first other render after an operation is put down to the chart seeing what it installed.
             "sourceKey": bundle.source_key if bundle.source_key and _may_settle(record, plan) else None,
-            "appliedSyncRequest": record.sync_request,
+            # Not the record's: a request that came while this sync ran is for the next one.
+            "appliedSyncRequest": plan.sync_request,
+            # Used up. Its digest stays, so that the same job run again finds its work done.
+            "approval": {"digest": record.approval.digest} if record.approval.digest else None,
             "adopted": bool(record.status.get("adopted")) or outcome.count("adopt") > 0,
         }
     if outcome.changed:
         status["world"] = _world(session)
-        entry = {
-            "revision": bundle.revision if bundle else "",
-            "commit": session.info.commit,
-            "digest": bundle.digest if bundle else "",
-            "run": session.info.run_id,
-            "user": session.info.user,
-            "outcome": outcome.phase,
-            "time": now,
-        }
-        status["history"] = [entry, *(record.status.get("history") or [])][:_HISTORY_ENTRIES]
     return status
 
 

@@ -7,10 +7,12 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
+from ..model.expectation import outline
 from ..model.outcome import Outcome
 from ..model.plan import Action, Plan, count_simulated
+from ..model.plan_document import plan_document
 from ..model.wording import counted, listed, printable, shortened
-from .review_files import ReviewFiles, failure_to_write, write_review
+from .review_files import ReviewFiles, failure_to_write, review_of, write_review
 from .session import Session
 
 COLUMNS = ("created", "updated", "adopted", "unchanged", "pruned", "kept")
@@ -28,11 +30,15 @@ FAIL_ON = ("Error", "Blocked", "OutOfSync", "unknown", "changes")
 
 @dataclass(frozen=True, slots=True)
 class Summary:
-    """``addons`` by name: phase, counts, pending, why. ``failure`` is the message of a failed run, empty otherwise."""
+    """``addons`` by name: phase, counts, pending, why. ``failure`` is the message of a failed run, empty otherwise.
+
+    ``plan`` is the outline of the JSON plan, when a preview wrote one.
+    """
 
     addons: dict[str, dict[str, Any]]
     table: list[str]
     failure: str
+    plan: dict[str, Any] | None = None
 
 
 def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run: bool, files: ReviewFiles) -> Summary:
@@ -49,16 +55,19 @@ def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run:
     if summary_file:
         content = {"run": info.run_id, "commit": info.commit, "check": info.check, "addons": addons}
         failed.append(failure_to_write(summary_file, json.dumps(content, indent=2)))
-    if files.wanted:
-        failed += write_review(session, files, outcomes, addons, plans)
+    review = review_of(session, outcomes, addons, plans) if files.wanted else None
+    if review:
+        failed += write_review(review, files)
     if not keep_run:
         session.directory.remove()
     reasons = [printable(reason) for reason in failed if reason]
     warnings = [f"warning: {text}" for text in info.warnings]
+    lines = [*_table(addons), *_rights(outcomes), *info.nameless, *warnings]
     return Summary(
         addons=addons,
-        table=[printable(line) for line in (*_table(addons), *_rights(outcomes), *info.nameless, *warnings)],
+        table=[*map(printable, lines), *(_digests(outcomes) if info.check and info.comparable else [])],
         failure=f"{'; '.join(reasons)}. The summary above says why" if reasons else "",
+        plan=outline(plan_document(review)) if review and files.plan and info.check else None,
     )
 
 
@@ -139,6 +148,12 @@ def _table(addons: dict[str, dict[str, Any]]) -> list[str]:
     widths = [max(len(row[column]) for row in (header, *rows)) for column in range(len(header))]
     long = [f"{name}: {facts['why']}" for name, facts in addons.items() if len(facts["why"]) > _COLUMN_CHARACTERS]
     return [*(_line(row, widths) for row in (header, *rows)), *long]
+
+
+def _digests(outcomes: list[Outcome]) -> list[str]:
+    """How to bind a sync to this preview, in one line of whatever length: it is there to be copied."""
+    digests = [f"{outcome.name}:{outcome.digest}" for outcome in outcomes if outcome.pending and outcome.digest]
+    return [f"to sync this and nothing else: -e addon_expect_digest={','.join(digests)}"] if digests else []
 
 
 def _rights(outcomes: list[Outcome]) -> list[str]:

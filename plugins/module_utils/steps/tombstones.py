@@ -15,13 +15,13 @@ from ..model.record import Record
 
 _FIELD = "status"
 # What a returning add-on needs: its inventory and what was applied. Phase and message belong to the past.
+# So do sync requests: the counter of a new record begins at 0.
 _KEPT = (
     "cluster",
     "objects",
     "appliedHash",
     "renderKey",
     "adopted",
-    "appliedSyncRequest",
     "history",
     "hookRuns",
     "operation",

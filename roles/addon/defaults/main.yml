@@ -17,6 +17,11 @@ addon_kustomize_allow: []
 addon_program_seconds: 120
 addon_cache_dir: ""
 
+# What was reviewed, and who asks for the run.
+addon_expect_plan: null
+addon_expect_digest: null
+addon_started_by: ""
+
 # How the run behaves and what it leaves behind.
 addon_fail_on: [Error]
 addon_workers: 8

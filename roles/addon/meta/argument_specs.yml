@@ -104,6 +104,27 @@ argument_specs:
           - If empty, C(rendimiento-addons/sources) in E(XDG_CACHE_HOME) or C(~/.cache).
         type: path
         default: ""
+      addon_expect_plan:
+        description:
+          - The plan that was reviewed, as the path of the file that a preview wrote to O(addon_plan_file), as its content,
+            or as the stat C(addon_plan) of that preview.
+          - An add-on that moved since, or that has changes and was not reviewed, ends as Error that names the objects.
+            Nothing of it is applied.
+          - An empty text is refused, so that a variable which a pipeline did not set approves nothing.
+        type: raw
+        default: null
+      addon_expect_digest:
+        description:
+          - The same by digests alone, as one digest, as V(NAME:DIGEST,NAME:DIGEST) like a preview prints it, or as a mapping
+            of names to digests. The error names the add-on.
+        type: raw
+        default: null
+      addon_started_by:
+        description:
+          - Who or what started the run, for the history of the records.
+          - If empty, the job of AWX, GitHub Actions, GitLab or Jenkins that the environment tells, else C(account@host).
+        type: str
+        default: ""
       addon_fail_on:
         description:
           - What makes the play fail at the end.

@@ -57,6 +57,15 @@
             message: "{{ _addon_plan.gate_reason }}"
           when: _addon_plan.gate == "adoption"
 
+        - name: Not what was reviewed
+          rendimiento.addons.addon_status:
+            run: "{{ _addon_run.run }}"
+            name: "{{ _addon_name }}"
+            state: end
+            phase: Error
+            message: "{{ _addon_plan.gate_reason }}"
+          when: _addon_plan.gate == "review"
+
         - name: Manual sync, and changes are pending
           rendimiento.addons.addon_status:
             run: "{{ _addon_run.run }}"

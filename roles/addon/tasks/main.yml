@@ -18,6 +18,9 @@
         kustomize_allow: "{{ addon_kustomize_allow }}"
         program_seconds: "{{ addon_program_seconds }}"
         cache_dir: "{{ addon_cache_dir }}"
+        expect_plan: "{{ addon_expect_plan }}"
+        expect_digest: "{{ addon_expect_digest }}"
+        started_by: "{{ addon_started_by }}"
       register: _addon_run
 
     - name: Render

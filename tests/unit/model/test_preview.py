@@ -154,7 +154,7 @@ def test_objects_stand_in_the_order_of_importance() -> None:
         (addon("app", [item(f"o{n}", "create", warnings=["old"]) for n in range(100)]),
          "- Warning: `old` (`ConfigMap web/o0`, `ConfigMap web/o1`, `ConfigMap web/o2` and 97 more)"),
         (addon("app", [item("a", "create")], plan={"gone": [item("b").key]}),
-         "1 create. 1 object of its inventory no longer exist."),
+         "1 create. 1 object of its inventory no longer exist. Digest `d`."),
     ],
 )  # fmt: skip
 def test_what_is_told_of_an_add_on(made: ReviewedAddon, expected: str) -> None:
@@ -299,9 +299,10 @@ def test_the_work_grows_with_the_number_of_add_ons_and_not_with_its_square() -> 
     def made(count: int) -> Review:
         return review(*(addon(f"add-on-{number}", [changed(f"o{n}") for n in range(10)]) for number in range(count)))
 
-    few, many = made(25), made(100)
-    assert calls_of(lambda: markdown_preview(many, 5000)) < 5 * calls_of(lambda: markdown_preview(few, 5000))
-    assert calls_of(lambda: markdown_preview(many, DEFAULT_SIZE)) < 5 * calls_of(
+    # Both are too large for the size: what has to be cut costs more per add-on.
+    few, many = made(100), made(200)
+    assert calls_of(lambda: markdown_preview(many, 5000)) < 2.5 * calls_of(lambda: markdown_preview(few, 5000))
+    assert calls_of(lambda: markdown_preview(many, DEFAULT_SIZE)) < 2.5 * calls_of(
         lambda: markdown_preview(few, DEFAULT_SIZE)
     )
 

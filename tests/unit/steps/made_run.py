@@ -31,6 +31,10 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.run_direc
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.session import Session
 
 COMMIT = "c0ffee" * 6 + "c0ff"
+WAITS = (
+    "changes wait until spec.syncRequest is raised: "
+    "ansible-playbook rendimiento.addons.request_sync -e addon_expect_digest=app:plan digest"
+)
 FACTS = AppliedFacts("uid", "7", None, "own", "body")
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem, Takeover
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.gates import judge
-from tests.unit.steps.made_run import MadeRun, item, synced
+from tests.unit.steps.made_run import WAITS, MadeRun, item, synced
 
 ADOPT = {"adopt": True}
 FORCE = {"adopt": True, "allowAdoptChanges": True}
@@ -96,14 +96,11 @@ CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, st
     ([item("other", "update", owner="", takes_over=[EDITED])], FORCE, synced(), "", ""),
     ([item("mine", "update", owner="app", contested=[LAMBDA])], {}, synced(), "", ""),
     # Manual sync waits for a change alone, and for a request that is newer than the last that was served.
-    ([MINE], MANUAL, synced(), "manual-sync", "changes wait for a sync: raise spec.syncRequest of the Addon"),
-    ([item("old", "prune", owner="app")], MANUAL, synced(), "manual-sync",
-     "changes wait for a sync: raise spec.syncRequest of the Addon"),
-    ([MINE], MANUAL, synced(appliedSyncRequest=3), "manual-sync",
-     "changes wait for a sync: raise spec.syncRequest of the Addon"),
+    ([MINE], MANUAL, synced(), "manual-sync", WAITS),
+    ([item("old", "prune", owner="app")], MANUAL, synced(), "manual-sync", WAITS),
+    ([MINE], MANUAL, synced(appliedSyncRequest=3), "manual-sync", WAITS),
     ([MINE], MANUAL, synced(appliedSyncRequest=2), "", ""),
-    ([THEIRS_EQUAL], {**MANUAL, **ADOPT}, synced(appliedSyncRequest=3), "manual-sync",
-     "changes wait for a sync: raise spec.syncRequest of the Addon"),
+    ([THEIRS_EQUAL], {**MANUAL, **ADOPT}, synced(appliedSyncRequest=3), "manual-sync", WAITS),
 ]  # fmt: skip
 
 

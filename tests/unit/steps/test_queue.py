@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.outcome import Outcome
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.queue import Queue, queue
-from tests.unit.steps.made_run import FACTS, MadeRun, config, inventory, item, synced
+from tests.unit.steps.made_run import FACTS, WAITS, MadeRun, config, inventory, item, synced
 
 SAME = item("a", owner="app", facts=replace(FACTS, resource_version="8"))
 CHANGED = item("a", "update", owner="app")
@@ -54,8 +54,7 @@ CASES: list[tuple[str, dict[str, Any], bool, str, str]] = [
     ("adoption, another plan", {"items": [FOREIGN], "status": synced(phase="Blocked", message=ADOPTION,
                                                                      preview={"digest": "old"})},
      True, "Blocked", ADOPTION),
-    ("manual", {"items": [CHANGED], "status": synced(), "manualSync": True}, True, "OutOfSync",
-     "changes wait for a sync: raise spec.syncRequest of the Addon"),
+    ("manual", {"items": [CHANGED], "status": synced(), "manualSync": True}, True, "OutOfSync", WAITS),
     ("not planned", {"status": synced()}, True, "Error", "add-on app: was not planned"),
     ("not planned, recorded", {"status": synced(phase="Error", message="add-on app: was not planned")}, False, "Error",
      "add-on app: was not planned"),

@@ -51,7 +51,7 @@ def test_only_what_changed_is_written_and_the_time_goes_with_it(run: MadeRun) ->
 
 
 def test_a_first_sync(run: MadeRun) -> None:
-    run.add("app", items=[SAME], status={}, spec={"syncRequest": 4})
+    run.add("app", items=[SAME], status={}, spec={"syncRequest": 5}, plan={"sync_request": 4})
     changes = after(run, Outcome("app", phase="Synced", healthy=True))
     facts = [
         changes[name] for name in ("phase", "revision", "appliedHash", "renderKey", "appliedSyncRequest", "adopted")
@@ -59,7 +59,8 @@ def test_a_first_sync(run: MadeRun) -> None:
     assert facts == ["Synced", COMMIT[:12], "digest", "render key", 4, False]
     assert changes["objects"] == HAS_A
     assert conditions(changes) == dict.fromkeys(("Synced", "Healthy", "Ready"), ("True", True))
-    assert not {"world", "history"} & set(changes)
+    assert "world" not in changes
+    assert [entry["outcome"] for entry in changes["history"]] == ["Synced"]
 
 
 @pytest.mark.parametrize(
@@ -150,7 +151,7 @@ def test_what_was_only_checked_is_recorded_with_the_rest(run: MadeRun) -> None:
 def test_an_add_on_that_was_not_planned_keeps_what_it_had(run: MadeRun) -> None:
     run.add("app", objects=None, status=SETTLED)
     changes = after(run, Outcome("app", phase="Error", message="add-on app: bad YAML", error="add-on app: bad YAML"))
-    assert set(changes) == {"phase", "message", "conditions", "lastSynced"}
+    assert set(changes) == {"phase", "message", "conditions", "history", "lastSynced"}
 
 
 def test_a_preview_says_what_waits(run: MadeRun) -> None:

@@ -1,0 +1,23 @@
+"""``addon_request_sync``: lets the reviewed changes of add-ons with ``manualSync`` through."""
+
+from __future__ import annotations
+
+from ..model.expectation import read_expectation
+from ..model.wording import printable
+from ..steps.sync_requests import request_sync
+from .invocation import Invocation, Parameters, Result
+from .options import ACCESS_SPEC, EXPECTATION_SPEC, access_options
+
+ARGUMENT_SPEC = {**ACCESS_SPEC, **EXPECTATION_SPEC, "name": {"type": "str", "default": ""}}
+
+RETURNS = ("requests",)
+
+
+def call(parameters: Parameters, invocation: Invocation) -> Result:
+    reviewed = read_expectation(parameters["expect_plan"], parameters["expect_digest"])
+    made = request_sync(access_options(parameters, invocation), parameters["name"], reviewed, check=invocation.check)
+    return Result(
+        changed=any(one.changed for one in made),
+        values={"requests": {one.name: {"number": one.number, "digest": one.digest} for one in made if one.digest}},
+        report=[printable(f"{one.name}: {one.message}") for one in made] or ["no reviewed add-on waits for a request"],
+    )
