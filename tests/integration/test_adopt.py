@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import shlex
+import shutil
 import subprocess
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -231,6 +232,16 @@ def test_the_playbook_writes_nothing_but_the_definition_and_in_check_mode_not_th
     assert not site.adopt_release().changed
 
 
+def test_the_chart_of_the_example_is_proven_in_a_folder_of_a_checkout(site: Site) -> None:
+    folder = site.stage.repository.path / "platform"
+    shutil.copytree(Path(__file__).parents[2] / "examples/gitops/uptime/chart", folder / "chart")
+    site.stage.repository.commit()
+    site.helm("install", site.name, str(folder / "chart"))
+    result = site.adopt_release(repo=str(folder))
+    assert result.values["proven"], result.report
+    assert site.read(f"platform/{result.values['written'][0]}")["git"] == {"path": "chart"}
+
+
 def test_what_differs_from_the_release_is_shown_and_then_held_by_the_gate(site: Site) -> None:
     site.install({**SETTINGS, "templates/old.yaml": json.dumps(config_map("old"))}, {"level": "info"})
     site.stage.kubectl.merge("configmap", "settings", {"data": {"level": "debug"}}, site.name)
@@ -359,3 +370,47 @@ def test_what_could_not_be_dry_run_is_taken_over_only_with_leave_and_then_whole(
     site.redefine(allowAdoptChanges=True)
     site.sync()
     assert site.get(f"dials.{group}", "one")["spec"] == {"new": 2}
+
+
+@pytest.mark.parametrize(("upgraded", "killed"), [(False, False), (False, True), (True, True)])
+def test_a_chart_is_rendered_as_it_runs_until_it_changes(site: Site, upgraded: bool, killed: bool) -> None:
+    data = {"level": "{{ .Values.level }}", "upgrade": "{{ .Release.IsUpgrade }}"}
+    first = "{{ if .Release.IsInstall }}" + json.dumps(config_map("first")) + "{{ end }}"
+    files = {"templates/settings.yaml": json.dumps(config_map("settings", data=data)), "templates/first.yaml": first}
+    for _ in range(1 + upgraded):
+        site.install(files, {"level": "info"})
+    assert site.adopt_release().values["proven"]
+    site.stage.repository.commit()
+    if killed:
+        site.stage.engine.run_until_applied(site.name)
+
+    site.sync()
+    record = site.stage.kubectl.record(site.name)
+    site.sync()
+    assert site.stage.kubectl.record(site.name) == record
+    assert site.get("configmap", "settings")["data"] == {"level": "info", "upgrade": json.dumps(upgraded)}
+
+    for level in ("debug", "info"):
+        site.redefine(values={"level": level})
+        site.sync()
+        assert site.get("configmap", "settings")["data"] == {"level": level, "upgrade": "true"}
+
+
+def test_no_hook_runs_before_the_first_change_and_the_charts_kinds_are_taken_along(site: Site, audit: Audit) -> None:
+    events = {"helm.sh/hook": "pre-install,post-install,pre-upgrade,post-upgrade"}
+    hook = config_map("hook", data={"upgrade": "{{ .Release.IsUpgrade }}"}, annotations=events)
+    kind = custom_kind(f"{site.name}.example.com", "Dial")
+    files = {**SETTINGS, "templates/hook.yaml": json.dumps(hook), "crds/dial.yaml": json.dumps(kind)}
+    site.install(files, {"level": "info", "unset": None})
+    of_helm = site.get("configmap", "hook")
+
+    assert site.adopt_release().values["proven"]
+    assert site.sync().outcome.count("adopt") == 2
+    mark = audit.mark()
+    site.sync()
+    assert not audit.since(mark).writes
+    assert site.get("configmap", "hook") == of_helm
+
+    site.redefine(values={"level": "debug"})
+    site.sync()
+    assert site.get("configmap", "hook")["data"] == {"upgrade": "true"}

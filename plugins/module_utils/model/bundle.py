@@ -44,6 +44,9 @@ class Bundle:
 
     ``source_key`` is set for a chart that renders something else once it is installed, since it looks at the cluster or
     at ``.Release.IsInstall``: a keyed hash over all else that went into the render.
+
+    ``install_key`` is set for a chart that looks at ``.Release.IsInstall``: a keyed hash over chart and values. With
+    ``stays_install`` it was taken over as an installation, and is rendered as one while that key stays.
     """
 
     name: str
@@ -62,6 +65,8 @@ class Bundle:
     incomplete: str = ""
     tests: list[BundleObject] = field(default_factory=list)
     source_key: str = ""
+    install_key: str = ""
+    stays_install: bool = False
 
     def manifests(self) -> list[Manifest]:
         """All that was rendered, hooks too."""

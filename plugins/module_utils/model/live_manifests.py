@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .difference import comparable
 from .fields import NOTHING, value_at, without_fields
-from .managed_fields import Entry, entries_of, union_of, values_of
+from .managed_fields import Entry, entries_of, owners_of, union_of, values_of
 from .names import FIELD_MANAGER, HOOK_ANNOTATION, OWNER_LABEL
 from .objects import Manifest
 from .own_parts import own_parts
@@ -26,7 +26,7 @@ def is_derived(live: Manifest) -> bool:
     references = live["metadata"].get("ownerReferences") or []
     if any(reference.get("controller") for reference in references):
         return True
-    by_kubernetes = any(entry.manager in _KUBERNETES and not entry.subresource for entry in entries_of(live))
+    by_kubernetes = any(entry.manager in _KUBERNETES for entry in owners_of(live, ("metadata", "labels")))
     return bool(references or by_kubernetes) and not _installers(live)
 
 

@@ -225,6 +225,7 @@ def _status_schema() -> JsonSchema:
             "approval": _open_object(
                 {"digest": text, "source": text, "effects": {"type": "array", "items": text}, "request": counter}
             ),
+            "installKey": {"type": "string", "description": "Of the chart and values that were adopted as installed."},
             "adopted": {"type": "boolean"},
             "appliedHash": {"type": "string", "description": "Digest of what was applied last."},
         }

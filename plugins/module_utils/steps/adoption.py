@@ -12,13 +12,12 @@ from urllib.parse import quote
 
 from ..cluster.access import resolve
 from ..cluster.client import Client
-from ..cluster.discovery import path_of
 from ..cluster.installed import read_labelled, read_release
 from ..model.draft import Draft, DraftOptions, draft_of_objects, draft_of_release
 from ..model.errors import AdoptionError, RepositoryError
 from ..model.known_secrets import KnownSecrets, Secret
 from ..model.letting_go import LettingGo, ReleaseStorage, letting_go
-from ..model.objects import Manifest, key_of
+from ..model.objects import key_of
 from ..model.plan import Plan, PlanItem
 from ..model.run_directory import private_folder
 from ..model.wording import listed
@@ -143,7 +142,7 @@ def _prove(session: Session, name: str, draft: Draft, storage: ReleaseStorage | 
     if made.gate and not faults:
         faults.append(made.gate_reason)
     there = [item for item in made.items if item.uid and not item.generated]
-    live = filter(None, session.each(lambda item: _live(session, item), there))
+    live = filter(None, session.each(lambda item: session.live(item.key, item.version), there))
     return Proof(made.counts(), faults, differing, letting_go(live, storage), bundle.warnings)
 
 
@@ -165,8 +164,3 @@ def _hide(session: Session, items: list[PlanItem], secrets: list[str]) -> None:
     known = KnownSecrets((Secret(text.encode()) for text in secrets), (), session.placeholders.of)
     for item in items:
         item.before, item.after, item.reason = map(known.replaced, (item.before, item.after, item.reason))
-
-
-def _live(session: Session, item: PlanItem) -> Manifest | None:
-    resource = session.discovery.nearest(item.key.group, item.version, item.key.kind)
-    return session.acting.find(path_of(resource, item.key.namespace, item.key.name)) if resource else None

@@ -130,7 +130,7 @@ def write_ahead(session: Session, name: str) -> None:
     unknown = sum(1 for entry in inventory.entries.values() if entry.facts is None)
     _check_size(name, len(json.dumps(ahead)) + unknown * FACTS_BYTES)
     status = {"objects": ahead, "history": history_ahead(session, name), "approval": encode(plan.approval)}
-    if plan.hooks.operation and (bundle.hooks or record.operation):
+    if plan.hooks.operation and (bundle.hooks or bundle.install_key or record.operation):
         # Half of an adoption looks like half of an installation.
         status["operation"] = encode(record.operation_for(plan.hooks.operation, bundle))
     if changes := {field: value for field, value in status.items() if record.status.get(field) != value}:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ..model.bundle import Bundle, BundleObject
@@ -10,7 +11,6 @@ from ..model.cluster_facts import Asked, ClusterFacts
 from ..model.errors import RenderError
 from ..model.keyed_hash import keyed_hash
 from ..model.made_up import stable
-from ..model.names import OWNER_LABEL
 from ..model.normalise import (
     Namespaced,
     Normalised,
@@ -20,12 +20,13 @@ from ..model.normalise import (
     kinds_brought,
     normalise,
 )
-from ..model.objects import GroupKind, Manifest, split_api_version
+from ..model.objects import GroupKind, Manifest
 from ..model.second_render import paired, paired_hooks, renamed, stable_forms
 from ..model.wording import listed
 from ..repository.git import Checkout
 from .dependencies import bundles_of_dependencies, changed_dependency
 from .failures import failure_kept
+from .install_or_upgrade import install_or_upgrade
 from .lock import held_if_taken
 from .object_graph import check_order
 from .patches import patched
@@ -50,7 +51,8 @@ def render(session: Session, name: str, progress: Progress) -> Bundle:
     if known and not _outdated(session, known):
         return known
     with failure_kept(session, name), held_if_taken(session, name):
-        bundle = _render(session, name, progress)
+        started: list[str] = []
+        bundle = install_or_upgrade(session, name, partial(_render, session, name, progress, started))
     session.directory.save_bundle(bundle)
     return bundle
 
@@ -61,20 +63,17 @@ def _outdated(session: Session, known: Bundle) -> bool:
     return known.connected and bool(changed_dependency(session, known.name))
 
 
-def _render(session: Session, name: str, progress: Progress) -> Bundle:
+def _render(session: Session, name: str, progress: Progress, started: list[str], upgrade: bool) -> Bundle:
     definition = session.directory.definition(name).definition
-    started: list[str] = []
     tools = tools_of(session, started, lambda text: progress(f"{name}: {text}"))
     gitops = Checkout.open(session.info.repository, session.info.commit, bare=bool(session.info.remote))
     brought = [item.manifest for bundle in bundles_of_dependencies(session, name) for item in bundle.objects]
-    now = _cluster(session, name)
+    now = _cluster(session, upgrade)
     # As it will be when this add-on's turn comes: what its dependencies bring is served by then.
     cluster = now.with_kinds(api_versions_of(brought))
     source_of = source_checkout(session, definition, gitops, tools)
     request = SourceRequest(definition, gitops, source_of, cluster, tools, now.api_versions)
     made = _made(request)
-    if made.rendered.asked.upgrade and not now.upgrade and _installed(session, name, made.documents):
-        made = _made(replace(request, cluster=replace(cluster, upgrade=True)))
     scopes = _scopes(session, [*brought, *(document.manifest for document in made.documents)])
 
     def normalised_from(documents: list[SourceObject]) -> Normalised:
@@ -117,6 +116,7 @@ def _render(session: Session, name: str, progress: Progress) -> Bundle:
         connected=made.rendered.connected,
         record_version=session.record(name).resource_version if sees_itself else None,
         source_key=keyed_hash(session.key, made.preparation.inputs) if sees_itself and hooks else "",
+        install_key=_install_key(session, made) if made.rendered.asked.upgrade else "",
         incomplete=made.rendered.incomplete,
     )
 
@@ -161,13 +161,10 @@ def _chance(objects: list[BundleObject], anew: list[BundleObject]) -> list[str]:
     return warnings
 
 
-def _installed(session: Session, name: str, documents: list[SourceObject]) -> bool:
-    """Whether objects of an add-on run whose record was lost: then this is no installation."""
-    if not session.record(name).fresh:
-        return False
-    manifests = (document.manifest for document in documents)
-    kinds = {(split_api_version(manifest["apiVersion"])[0], manifest["kind"]) for manifest in manifests}
-    return any(one.labels.get(OWNER_LABEL) == name for one in session.snapshot(kinds).objects.values())
+def _install_key(session: Session, made: _Made) -> str:
+    """Without the versions of cluster and programs: nobody upgrades an add-on by upgrading those."""
+    inputs = made.preparation.inputs
+    return keyed_hash(session.key, {part: inputs[part] for part in inputs.keys() - {"cluster", "helm", "kustomize"}})
 
 
 def _doubts(session: Session, asked: Asked) -> list[str]:
@@ -187,11 +184,11 @@ def _doubts(session: Session, asked: Asked) -> list[str]:
     return []
 
 
-def _cluster(session: Session, name: str) -> ClusterFacts:
+def _cluster(session: Session, upgrade: bool) -> ClusterFacts:
     discovery = session.discovery
     # A group whose server is down for a moment is served all the same.
     served = frozenset([*discovery.api_versions(), *discovery.stale])
-    return ClusterFacts(discovery.server_version, served, session.record(name).applied_before)
+    return ClusterFacts(discovery.server_version, served, upgrade)
 
 
 def _scopes(session: Session, manifests: list[Manifest]) -> Namespaced:

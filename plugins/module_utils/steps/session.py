@@ -19,7 +19,7 @@ from typing import Any, TypeVar
 
 from ..cluster.access import AccessOptions, Credential, resolve
 from ..cluster.client import READ_TIMEOUT, RETRY_WINDOW, Client
-from ..cluster.discovery import DEFINITIONS, Discovery, discover
+from ..cluster.discovery import DEFINITIONS, Discovery, discover, path_of
 from ..cluster.kubeconfig import kubeconfig_of, secrets_of
 from ..cluster.openapi import OpenApi
 from ..cluster.readiness_progress import PROGRESS_SECONDS
@@ -30,7 +30,7 @@ from ..model.expectation import Expectation
 from ..model.field_rules import FieldRule
 from ..model.json_fields import decode, encode
 from ..model.masking import Mask, Placeholders
-from ..model.objects import GroupKind
+from ..model.objects import GroupKind, Manifest, ObjectKey
 from ..model.record import Record
 from ..model.run_directory import RunDirectory, RunInfo
 from ..programs.helm import Connection
@@ -142,6 +142,11 @@ class Session:
     def rests(self, name: str) -> bool:
         """Whether an add-on is suspended in git or paused in the cluster."""
         return self.directory.definition(name).definition.suspend or self.record(name).paused
+
+    def live(self, key: ObjectKey, version: str) -> Manifest | None:
+        """An object as it is now, in this version if that is served; ``None`` when it, or its kind, is not there."""
+        resource = self.discovery.nearest(key.group, version, key.kind)
+        return self.acting.find(path_of(resource, key.namespace, key.name)) if resource else None
 
     def snapshot(self, kinds: set[GroupKind]) -> Snapshot:
         """The run's shared metadata of all labelled objects, with these kinds in it; read once per kind and run."""

@@ -68,6 +68,7 @@ def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome) -> 
             "appliedSyncRequest": plan.sync_request,
             # Used up. Its digest stays, so that the same job run again finds its work done.
             "approval": {"digest": record.approval.digest} if record.approval.digest else None,
+            "installKey": bundle.install_key if bundle.stays_install else None,
             "adopted": bool(record.status.get("adopted")) or outcome.count("adopt") > 0,
         }
     if outcome.changed:

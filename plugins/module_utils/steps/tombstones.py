@@ -22,6 +22,7 @@ _KEPT = (
     "appliedHash",
     "renderKey",
     "adopted",
+    "installKey",
     "history",
     "hookRuns",
     "operation",

@@ -1,0 +1,30 @@
+"""Telling from a live object which of two renders it was made of."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from ansible_collections.rendimiento.addons.plugins.module_utils.model.made_up_lines import MARKER
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps.install_or_upgrade import agrees_with
+
+
+@pytest.mark.parametrize(
+    ("live", "install", "upgrade", "agrees"),
+    [
+        ({"a": 1, "edited": 9}, {"a": 1, "edited": 0}, {"a": 2, "edited": 0}, True),
+        ({"a": 2}, {"a": 1}, {"a": 2}, False),
+        # A controller has changed what only the installation sets.
+        ([{"policy": "Fail"}], [{"policy": "Ignore"}], [{}], False),
+        ({"a": 1, "b": "default"}, {"a": 1}, {"a": 1, "b": "x"}, True),
+        ({"a": 1, "b": "x"}, {"a": 1}, {"a": 1, "b": "x"}, False),
+        (["a", "b"], ["a"], ["a", "b"], False),
+        (True, False, True, False),
+        (None, {"a": 1}, None, False),
+        (None, None, {"a": 1}, True),
+        ({"password": "x"}, {"password": MARKER}, None, True),
+    ],
+)
+def test_only_what_tells_the_renders_apart_counts(live: Any, install: Any, upgrade: Any, agrees: bool) -> None:
+    assert agrees_with(live, install, upgrade) == agrees
