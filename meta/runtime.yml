@@ -12,6 +12,7 @@ action_groups:
     - addon_definitions
     - addon_diff
     - addon_hooks
+    - addon_mark_uninstall
     - addon_prune
     - addon_render
     - addon_request_sync

@@ -54,6 +54,12 @@ options:
     type: list
     elements: str
     default: []
+  rehearse_uninstall:
+    description:
+      - Add-ons that a preview takes for marked and removed, so that it rehearses their uninstall. Check mode only.
+    type: list
+    elements: str
+    default: []
   impersonate:
     description:
       - User that the run acts as in everything an add-on installs, such as
@@ -213,7 +219,7 @@ context:
   type: str
   sample: production
 names:
-  description: The add-ons of the run with a valid definition, dependencies first.
+  description: The add-ons to plan. Those with a valid definition, dependencies first; then those to uninstall.
   returned: always, V(null) when the module fails
   type: list
   elements: str

@@ -112,6 +112,7 @@ gate:
     - V(refused) when an object is blocked or unknown, or a hook can't run,
       V(adoption) when it would take over what already runs, V(manual-sync) when changes wait for a sync request.
       V(review) when it is not the plan that the run expects.
+    - V(uninstall) when others depend on an add-on that is to be uninstalled, or not all is known that this takes.
   returned: always, V(null) when the module fails
   type: str
   sample: adoption

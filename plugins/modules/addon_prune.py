@@ -9,7 +9,7 @@ version_added: 0.1.0
 description:
   - Deletes the objects that the plan of M(rendimiento.addons.addon_diff) wants to prune, and waits until they are
     gone. These are the objects of the record's inventory that the source has no more, if the definition says
-    C(prune).
+    C(prune). In an uninstall they are all of the inventory, whatever C(prune) and C(maxDelete) say.
   - Each object is looked at once more before it is deleted. It has to be the very object of the plan, still labelled
     as this add-on's, and nothing may ask to keep it.
   - Never deleted are CustomResourceDefinitions, Namespaces, PersistentVolumeClaims, PersistentVolumes,

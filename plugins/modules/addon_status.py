@@ -24,7 +24,8 @@ options:
       - V(end) writes O(phase), O(message), conditions, inventory and history into the record of O(name). Nothing is
         written when the record says all of it already.
       - V(drop) is for an add-on whose definition left git. It keeps everything running, saves the inventory in a
-        Secret of the state namespace (its tombstone), and deletes the record.
+        Secret of the state namespace (its tombstone), and deletes the record. It is also the last step of an
+        uninstall, whose tombstone has what was kept.
       - V(release) gives the lock of O(name) back, if this run has it.
       - V(summary) prints the table of the run, removes the run directory, and fails if O(fail_on) says so.
     type: str
@@ -193,8 +194,7 @@ removed:
   sample: false
 uninstall:
   description:
-    - Whether its definition left git and its record is marked for uninstall, which this version can't do. RV(removed)
-      is V(false) then.
+    - Whether its definition left git and its record is marked for uninstall. RV(removed) is V(false) then.
   returned: if O(state=begin)
   type: bool
   sample: false

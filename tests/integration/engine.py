@@ -22,7 +22,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan impo
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.review import ownership_lines
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.run_directory import RunOptions
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.apply import apply
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps.convergence import begin, end, release
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps.convergence import begin, drop, end, release
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.definitions import (
     DefinitionsRequest,
     read_definitions,
@@ -168,7 +168,7 @@ class Bench:
 
 
 def _run(session: Session, progress: Progress, check: bool, meanwhile: Callable[[], object]) -> dict[str, AddonRun]:
-    names = session.info.order
+    names = session.info.planned
     assert not [item for item in session.info.invalid if item.file], session.info.invalid
     for name in names:
         _attempt(lambda name=name: render(session, name, _say_nothing))  # type: ignore[misc]
@@ -188,7 +188,7 @@ def _run(session: Session, progress: Progress, check: bool, meanwhile: Callable[
             session.mask(name) if name in names else Mask(session.placeholders),
             failures.get(name, ""),
         )
-        for name in [*names, *session.info.protected]
+        for name in [*names, *session.info.protected, *session.info.removed]
     }
 
 
@@ -212,7 +212,12 @@ def _sync(session: Session, name: str, progress: Progress) -> None:
     if beginning.suspended:
         end(session, name, "Suspended", beginning.reason)
         return
-    assert beginning.active, f"{name}: {beginning.reason}"
+    if beginning.removed:
+        drop(session, name)
+        return
+    if beginning.uninstall:
+        _uninstall(session, name, progress)
+        return
     render(session, name, progress)
     made = plan(session, name, progress)
     match made.gate:
@@ -232,6 +237,19 @@ def _sync(session: Session, name: str, progress: Progress) -> None:
             if event := made.hooks.event("post"):
                 run_hooks(session, name, event, progress)
             end(session, name, "Synced", "")
+
+
+def _uninstall(session: Session, name: str, progress: Progress) -> None:
+    """What ``uninstall.yml`` of the role does."""
+    render(session, name, progress)
+    made = plan(session, name, progress)
+    if made.gate == "uninstall":
+        end(session, name, "Blocked", made.gate_reason)
+        return
+    run_hooks(session, name, "pre-delete", progress)
+    prune(session, name, progress)
+    run_hooks(session, name, "post-delete", progress)
+    drop(session, name)
 
 
 def _attempt(step: Callable[[], object]) -> None:

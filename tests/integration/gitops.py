@@ -74,6 +74,12 @@ class Repository:
         present = {field: value for field, value in definition.items() if value is not None}
         self.write(self.file_of(name), [present])
 
+    def undefine(self, name: str) -> str:
+        """Remove a committed definition file, but not its folder; returns its blob, which is the mark for uninstall."""
+        self.write(f"{self.folder}/.gitkeep", "")
+        self.remove(self.file_of(name))
+        return self.git("rev-parse", f"HEAD:{self.file_of(name)}")
+
     def file_of(self, name: str) -> str:
         return f"{self.folder}/{name}.yaml"
 

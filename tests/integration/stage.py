@@ -37,6 +37,10 @@ class Stage:
         """As ``Repository.addon``, with the namespace made by the add-on."""
         self.repository.addon(name, *objects, **{"createNamespace": True, **fields})
 
+    def uninstall(self, name: str) -> None:
+        """Mark an add-on and remove its file: the next sync uninstalls it."""
+        self.kubectl.annotate(name, uninstall=self.repository.undefine(name))
+
     def preview(self) -> Runs:
         return self._run(self.engine, check=True)
 

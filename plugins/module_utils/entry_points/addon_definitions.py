@@ -23,6 +23,7 @@ ARGUMENT_SPEC = {
     "revision": {"type": "str", "default": ""},
     "path": {"type": "str", "default": "addons"},
     "only": {"type": "list", "elements": "str", "default": []},
+    "rehearse_uninstall": {"type": "list", "elements": "str", "default": []},
     "impersonate": {"type": "str", "default": ""},
     "workers": {"type": "int", "default": 8},
     "helm": {"type": "str", "default": ""},
@@ -59,6 +60,7 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
                 cache=parameters["cache_dir"],
                 started_by=parameters["started_by"] or job_of(os.environ),
             ),
+            rehearse_uninstall=tuple(filter(None, parameters["rehearse_uninstall"])),
             check=invocation.check,
             process=invocation.process,
             progress=invocation.progress,
@@ -67,7 +69,7 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
     )
     info = opened.info
     facts = {}
-    for name in info.order:
+    for name in info.planned:
         facts[name] = facts_of_record(opened.directory.definition(name).definition, opened.records[name])
     return Result(
         changed=bool(opened.written),
@@ -77,7 +79,7 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
             "server": info.server,
             "server_version": info.server_version,
             "context": info.context,
-            "names": info.order,
+            "names": info.planned,
             "addons": facts,
             "invalid": [{"file": item.file, "name": item.name, "reason": item.reason} for item in info.invalid],
             "ignored": opened.ignored,

@@ -54,9 +54,7 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
         case "queue":
             queued = queue(session)
             # In check mode the run ends here, and nothing else tells that a record is going to be dropped.
-            dropping = invocation.check and any(
-                not session.record(name).uninstall_mark for name in session.info.removed
-            )
+            dropping = invocation.check and any(name not in session.info.uninstalls for name in session.info.removed)
             return Result(changed=dropping, values={"converge": queued.converge, "skip": queued.skipped})
         case "summary":
             return _summary(session, parameters)

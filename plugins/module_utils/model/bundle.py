@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from .objects import Manifest, ObjectKey, key_of, split_api_version
+from .uninstall import Footprint
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +48,9 @@ class Bundle:
 
     ``install_key`` is set for a chart that looks at ``.Release.IsInstall``: a keyed hash over chart and values. With
     ``stays_install`` it was taken over as an installation, and is rendered as one while that key stays.
+
+    That of an uninstall has no objects, the delete hooks of the applied version, and its ``footprint``; it is
+    ``incomplete`` when these hooks are not known.
     """
 
     name: str
@@ -67,10 +71,11 @@ class Bundle:
     source_key: str = ""
     install_key: str = ""
     stays_install: bool = False
+    footprint: Footprint = field(default_factory=Footprint)
 
     def manifests(self) -> list[Manifest]:
         """All that was rendered, hooks too."""
-        return [item.manifest for item in [*self.objects, *self.hooks, *self.tests]]
+        return [item.manifest for item in [*self.objects, *self.hooks, *self.tests]] + self.footprint.confidential
 
     def is_render_of(self, digest: str, source_key: str) -> bool:
         """Whether this is the same version of the add-on as the bundle that had these."""

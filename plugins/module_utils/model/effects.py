@@ -28,6 +28,8 @@ def beyond(key: bytes, plan: Plan, approval: Approval) -> list[str]:
 def _doings(key: bytes, plan: Plan) -> list[tuple[str, list[str]]]:
     """All that a plan does: in words, and as hashes of which one is enough to know it again."""
     changes = [(f"{item.action} {item.key}", _effects(key, item)) for item in plan.changes]
+    if plan.uninstall:
+        changes.insert(0, ("be uninstalled", [short_hash(key, "uninstall")]))
     return changes + [(f"run {hook.event} hook {hook.key}", [hook.digest]) for hook in plan.hooks.due]
 
 

@@ -31,6 +31,7 @@ KEY_SECRET = "addon-key"
 KEY_FIELD = "key"
 
 SOURCE_ANNOTATION = "rendimiento.ai/source"
+SOURCE_BLOB_ANNOTATION = "rendimiento.ai/source-blob"
 PAUSED_ANNOTATION = "rendimiento.ai/paused"
 PAUSED_REASON_ANNOTATION = "rendimiento.ai/paused-reason"
 UNINSTALL_ANNOTATION = "rendimiento.ai/uninstall"

@@ -18,6 +18,7 @@ from .masking import Mask
 from .missing_rights import RightsReport
 from .objects import Manifest, ObjectKey
 from .operation import OperationKind
+from .uninstall import UninstallReport
 from .wording import listed
 
 Action = Literal["create", "update", "adopt", "replace", "prune", "keep", "unchanged", "blocked"]
@@ -229,8 +230,8 @@ class HookPlan:
         return [f"skipHooks leaves out {names}: what they would make or check is missing"] if self.skipped else []
 
 
-Gate = Literal["", "refused", "adoption", "review", "manual-sync"]
-"""What holds a plan back: ``refused`` and ``review`` end as Error, ``adoption`` as Blocked,
+Gate = Literal["", "refused", "adoption", "review", "manual-sync", "uninstall"]
+"""What holds a plan back: ``refused`` and ``review`` end as Error, ``adoption`` and ``uninstall`` as Blocked,
 ``manual-sync`` as OutOfSync."""
 
 
@@ -247,6 +248,7 @@ class Plan:
 
     ``approval`` is what it is carried out under, if it needs one, and ``sync_request`` the record's counter when it was
     judged. Of a plan that was made anew, ``first`` is what the run's first one would have done.
+    ``uninstall`` is set when the plan is that of an uninstall.
     """
 
     name: str
@@ -264,6 +266,7 @@ class Plan:
     first: Approval | None = None
     sync_request: int = 0
     replan_reason: str = ""
+    uninstall: UninstallReport | None = None
     rights: RightsReport = field(default_factory=RightsReport)
     hooks: HookPlan = field(default_factory=HookPlan)
 
@@ -277,7 +280,7 @@ class Plan:
     @property
     def acts(self) -> bool:
         """Whether there is something in it to agree to."""
-        return bool(self.changes or self.hooks.due)
+        return bool(self.changes or self.hooks.due or self.uninstall)
 
     @property
     def unsettled(self) -> list[PlanItem]:
@@ -300,7 +303,7 @@ class Plan:
     @property
     def pending(self) -> bool:
         """Whether a sync would do something, or can't tell."""
-        return bool(self.hooks.events) or any(item.pending for item in self.items)
+        return bool(self.uninstall or self.hooks.events) or any(item.pending for item in self.items)
 
     def counts(self) -> dict[str, int]:
         return count_actions(self.items)

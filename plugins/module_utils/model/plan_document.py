@@ -5,6 +5,7 @@ It holds what would change, masked, and digests; no bodies and no fingerprints. 
 
 from __future__ import annotations
 
+from dataclasses import asdict
 from typing import Any
 
 from .missing_rights import MissingRight
@@ -39,6 +40,7 @@ def _addon(addon: ReviewedAddon) -> dict[str, Any]:
         "gate": plan.gate if plan else "",
         "gateReason": plan.gate_reason if plan else "",
         "missingRights": [_missing(right) for right in plan.rights.missing] if plan else [],
+        **({"uninstall": asdict(plan.uninstall)} if plan and plan.uninstall else {}),
         "revision": addon.revision,
         "digest": plan.digest if plan else addon.outcome.digest,
         "bundleDigest": plan.bundle_digest if plan else "",

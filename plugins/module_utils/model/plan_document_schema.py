@@ -132,7 +132,9 @@ _ADDON = _record(
             "Its phase in this run; what its record says where the run decided nothing; - when it was dropped."
         ),
         "why": _text("Error, reason or what is kept, in a sentence, as in the table of the run."),
-        "planned": _flag("Whether there is a plan; false when it could not be rendered or planned, or left git."),
+        "planned": _flag(
+            "Whether there is a plan; false when it could not be rendered or planned, or is only dropped."
+        ),
         "pending": _flag(
             "Whether a sync would do something, or can't tell; also while a gate or a pause holds it back."
         ),
@@ -160,6 +162,14 @@ _ADDON = _record(
                 },
             ),
         ),
+        "uninstall": _record(
+            "Only there when the plan is that of an uninstall.",
+            {
+                "dependents": _texts("Add-ons that still depend on it."),
+                "finalizers": _texts("Which objects are waited for, and which will hang, a sentence for each."),
+                "leftovers": _texts("Objects that hooks left, which stay."),
+            },
+        ),
         "revision": _text("Chart and version, or commit, that was rendered; empty when nothing was."),
         "digest": _text("Digest of the whole plan, or of the drop of its record: what an approval names."),
         "bundleDigest": _text("Digest of what was rendered."),
@@ -177,6 +187,7 @@ _ADDON = _record(
         "hooks": _list("The hooks that would run, in their order.", {"$ref": "#/$defs/item"}),
         "items": _list("All objects, in the order of the plan.", {"$ref": "#/$defs/item"}),
     },
+    optional=("uninstall",),
 )
 
 PLAN_DOCUMENT_SCHEMA: dict[str, Any] = {

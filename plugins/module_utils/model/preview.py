@@ -54,6 +54,7 @@ _GATE_WORDS = {
     "adoption": "Held back, it would take over or change what runs already",
     "review": "Refused, it is not what was reviewed",
     "manual-sync": "Waits for somebody to ask for a sync",
+    "uninstall": "Held back, it can't be uninstalled yet",
 }
 
 _ACTIONS = ("prune", "replace", "blocked", "adopt", "update", "create", "keep", "unchanged")
@@ -235,7 +236,7 @@ class _Section:
     def of(cls, addon: ReviewedAddon, kept_bytes: int) -> _Section | None:
         """``None`` for an add-on of which the table says everything; ``kept_bytes`` of diffs are not made twice."""
         items = told_items(addon.plan) if addon.plan else []
-        kept = addon.plan.with_action("keep") if addon.plan and items else []
+        kept = addon.plan.with_action("keep") if addon.plan and (items or addon.plan.uninstall) else []
         apart, own = _warnings(addon, items)
         header = _header(addon, apart)
         if not header and not items:
@@ -308,6 +309,10 @@ def _header(addon: ReviewedAddon, warnings: list[str]) -> list[str]:
     """Paragraphs about the add-on itself: what holds it back and why, counts, warnings."""
     outcome, plan = addon.outcome, addon.plan
     texts = []
+    if plan and plan.uninstall:
+        texts.append("**Uninstall**: its objects are deleted, but for those that are kept, and then its record.")
+        if lines := [f"- {code(line, 500)}" for line in plan.uninstall.lines()]:
+            texts.append("\n".join(bounded(lines, _LINES_OF_A_SORT)))
     if plan and plan.gate:
         texts.append(f"**{_gate_words(plan)}**: {code(plan.gate_reason)}")
         if rows := plan.rights.rows():

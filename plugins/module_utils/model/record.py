@@ -19,6 +19,7 @@ from .names import (
     RECORD_KIND,
     RECORD_VERSION,
     SOURCE_ANNOTATION,
+    SOURCE_BLOB_ANNOTATION,
     UNINSTALL_ANNOTATION,
 )
 from .objects import Manifest
@@ -68,6 +69,11 @@ class Record:
     @property
     def source_commit(self) -> str:
         return self.annotations.get(SOURCE_ANNOTATION, "").rpartition("@")[2]
+
+    @property
+    def source_blob(self) -> str:
+        """Id of the definition file's blob as the last sync saw it: a shallow clone can't tell once it is removed."""
+        return self.annotations.get(SOURCE_BLOB_ANNOTATION, "")
 
     @property
     def phase(self) -> str:
@@ -125,6 +131,16 @@ class Record:
         return self.annotations.get(PAUSED_REASON_ANNOTATION, "")
 
     @property
+    def has_delete_hooks(self) -> bool | None:
+        """Whether the applied version has any; ``None`` when no sync saved that version."""
+        return self.status.get("deleteHooks")
+
+    @property
+    def uninstall_stage(self) -> str:
+        """``begun`` or ``done``; empty as long as no run acted on the mark."""
+        return str(self.status.get("uninstall") or "")
+
+    @property
     def uninstall_mark(self) -> str:
         return self.annotations.get(UNINSTALL_ANNOTATION, "")
 
@@ -165,10 +181,11 @@ class Record:
         return ""
 
 
-def record_manifest(name: str, spec: dict[str, Any], source: str) -> Manifest:
+def record_manifest(name: str, spec: dict[str, Any], source: str, blob: str) -> Manifest:
     """What git says of a record: the part that ``addon_definitions`` owns.
 
     :param source: value of the source annotation, ``addons/<file>@<commit>``.
+    :param blob: id of that file in git.
     """
     return {
         "apiVersion": f"{RECORD_GROUP}/{RECORD_VERSION}",
@@ -176,7 +193,7 @@ def record_manifest(name: str, spec: dict[str, Any], source: str) -> Manifest:
         "metadata": {
             "name": name,
             "labels": {GITOPS_LABEL: "true"},
-            "annotations": {SOURCE_ANNOTATION: source},
+            "annotations": {SOURCE_ANNOTATION: source, SOURCE_BLOB_ANNOTATION: blob},
         },
         "spec": spec,
     }

@@ -227,6 +227,8 @@ def _status_schema() -> JsonSchema:
             ),
             "installKey": {"type": "string", "description": "Of the chart and values that were adopted as installed."},
             "adopted": {"type": "boolean"},
+            "deleteHooks": {"type": "boolean", "description": "Whether the applied version has delete hooks."},
+            "uninstall": {"type": "string", "description": "How far an uninstall got: begun or done."},
             "appliedHash": {"type": "string", "description": "Digest of what was applied last."},
         }
     )

@@ -76,6 +76,7 @@ class RunInfo:
     false in a preview of a cluster without bootstrap. ``reads_only`` tells that the caller is taken for somebody who
     may only look. ``pid`` is the process whose end is the end of the run, 0 when a shipped module can't tell, and
     ``process`` says the same so that another run on this machine can tell that it is gone (``run_process.py``).
+    ``uninstalls`` are those of ``removed`` that are marked for uninstall, dependents first.
     """
 
     run_id: str
@@ -98,11 +99,17 @@ class RunInfo:
     others: list[str] = field(default_factory=list)
     invalid: list[InvalidDefinition] = field(default_factory=list)
     removed: list[str] = field(default_factory=list)
+    uninstalls: list[str] = field(default_factory=list)
     reads_only: bool = False
     warnings: list[str] = field(default_factory=list)
     process: str = ""
     cluster: str = ""
     schema: int = SCHEMA_VERSION
+
+    @property
+    def planned(self) -> list[str]:
+        """The add-ons that get a bundle and a plan."""
+        return [*self.order, *self.uninstalls]
 
     @property
     def origin(self) -> str:

@@ -115,6 +115,17 @@ class Checkout:
         except RepositoryError:
             return None
 
+    def removed_blob(self, path: str, since: str) -> str | None:
+        """Id of the file at ``path`` when it was last removed after a commit; ``None`` when no history here says so."""
+        if not COMMIT_ID.fullmatch(since):
+            return None
+        span = f"{since}..{self.commit}" if self.has_commit(since) else self.commit
+        try:
+            last = _text(self._git("rev-list", "-1", span, "--", f":(literal){self._full(path)}"))
+        except RepositoryError:
+            return None
+        return self.object_id(f"{last}^", path) if last else None
+
     def entries(self, path: str, *, recursive: bool, exact_names: bool = False) -> list[TreeEntry]:
         """What the commit has below a folder, sorted by path.
 

@@ -26,6 +26,7 @@ from ..model.outcome import AppliedObject, Outcome
 from ..model.plan import APPLIES, Plan, PlanItem
 from ..model.shapes import mapping_of
 from ..model.wording import listed
+from .applied_version import save_applied_version
 from .failures import failure_kept
 from .lock import held
 from .object_graph import ObjectOrder
@@ -60,6 +61,9 @@ def apply(session: Session, name: str, stage: Stage, progress: Progress) -> list
     due = due_items(plan, outcome, stage)
     with failure_kept(session, name), held(session, name) as renewal:
         application = _Application(session, plan, bundle, renewal, progress)
+        # An upgrade whose pre hooks fail leaves the version before as the one that runs.
+        if not plan.uninstall and (stage == "all" or not session.record(name).applied_before):
+            save_applied_version(session, plan, bundle)
         if due:
             if not outcome.applied:
                 tell_layers(name, due_items(plan, outcome, "all"), progress)

@@ -167,7 +167,9 @@ class _Removal:
         owners = {one["metadata"]["name"]: (one["metadata"].get("labels") or {}).get(STATE_LABEL) for one in found}
         return _Memory(
             sorted(records),
-            sorted(owner or name for name, owner in owners.items() if name != KEY_SECRET),
+            sorted(
+                owner or name for name, owner in owners.items() if name not in (KEY_SECRET, f"addon-{owner}-applied")
+            ),
             [_named("v1", "Secret", name, self.namespace) for name in owners],
         )
 

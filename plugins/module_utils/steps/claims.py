@@ -18,6 +18,9 @@ from ..model.plan import Plan, PlanItem
 from ..model.plan_digests import seal
 from .session import Session
 
+MOVES = "moves to add-on"
+"""How the reason begins for which an object is kept that another add-on of the run takes over."""
+
 _ASK = f'annotate it in the source with {ADOPT_ANNOTATION}: "true"'
 
 
@@ -75,7 +78,7 @@ def settle_claims(session: Session, plan: Plan, claims: Claims) -> None:
         others = [name for name, objects in claims.sources.items() if item.key in objects and name != plan.name]
         if item.action in ("prune", "keep"):
             if others and item.kept_as == "stale":
-                item.action, item.reason = "keep", f"moves to add-on {others[0]}"
+                item.action, item.reason = "keep", f"{MOVES} {others[0]}"
         elif item.generated:
             continue
         elif others:
@@ -121,7 +124,7 @@ def _spare_what_others_hold(session: Session, name: str, pruned: list[PlanItem],
         ]
         if item.uid in uids:
             # One object can be served in two API groups (observed).
-            item.action, item.reason = "keep", f"moves to add-on {uids[item.uid]}"
+            item.action, item.reason = "keep", f"{MOVES} {uids[item.uid]}"
         elif absent:
             item.action, item.reason = "keep", f"add-on {absent[0]} has it, too, {_why_absent(session, absent[0])}"
         elif taker := unrendered.get(item.key.namespace):

@@ -10,7 +10,6 @@ from dataclasses import dataclass
 
 from ..cluster.client import ApiError, delete_options
 from ..model.errors import AddonError, ClusterError, DefinitionError, PlanError
-from ..model.names import UNINSTALL_ANNOTATION
 from ..model.outcome import Outcome, Phase
 from ..model.record import Record
 from .approvals import unreviewed_drop
@@ -23,11 +22,7 @@ from .session import Progress, Session
 from .status import status_after
 from .sync_requests import forget_approved_digest
 from .tombstones import bury, clear_tombstone, read_tombstone
-
-_NO_UNINSTALL = (
-    f"its definition left git, and it is marked for uninstall, which this version can't do: everything keeps running. "
-    f"Remove the annotation {UNINSTALL_ANNOTATION} to drop the record only"
-)
+from .uninstall import begin_uninstall, call_off_uninstall, finish_uninstall
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,9 +53,9 @@ def begin(session: Session, name: str, progress: Progress) -> Beginning:
             directory.save_outcome(outcome)
             return Beginning(skipped=True, reason=outcome.skipped)
     take_lock(session, name, progress)
-    known = session.record(name).resource_version
+    known = session.record(name)
     record = read_record(session, name)
-    if record and record.resource_version != known:
+    if record and record.resource_version != known.resource_version:
         # Another run may have worked on it meanwhile, and brought kinds along.
         session.rediscover()
     if record is None:
@@ -68,15 +63,29 @@ def begin(session: Session, name: str, progress: Progress) -> Beginning:
     learn_caller(session)
     if name in info.protected:
         raise DefinitionError(info.protected[name])
-    if name in info.removed:
-        if record.uninstall_mark:
-            return Beginning(uninstall=True, reason=_NO_UNINSTALL)
+    if name in info.removed and record.uninstall_mark != known.uninstall_mark:
+        raise ClusterError("its mark for uninstall was changed during the run", addon=name, hint="run again")
+    if name in info.removed and record.source_commit != known.source_commit:
+        raise ClusterError("another run found its definition in git meanwhile", addon=name, hint="run again")
+    return _way_on(session, record)
+
+
+def _way_on(session: Session, record: Record) -> Beginning:
+    name = record.name
+    uninstalls = name in session.info.uninstalls
+    if name in session.info.removed and not uninstalls:
         if reason := unreviewed_drop(session, name):
             raise PlanError(reason, addon=name)
         return Beginning(removed=True, reason="its definition left git")
     _resume(session, record)
+    if uninstalls:
+        begin_uninstall(session, name)
+    else:
+        call_off_uninstall(session, name)
     if session.rests(name):
         return Beginning(suspended=True, reason=suspension(record))
+    if uninstalls:
+        return Beginning(uninstall=True, reason="its definition left git, and it is marked for uninstall")
     return Beginning()
 
 
@@ -116,26 +125,31 @@ def end(session: Session, name: str, phase: Phase, message: str) -> Outcome:
 
 
 def drop(session: Session, name: str) -> Outcome:
-    """Leave everything running, keep the inventory as a tombstone, and delete the record.
+    """Keep the inventory of what stays as a tombstone, and delete the record; also the last step of an uninstall.
 
     :raises AddonError: when the lock was lost, or the cluster refuses.
     """
-    record = session.record(name)
     with held(session, name):
-        # A record that never got what its tombstone keeps has nothing to write over it.
-        if not record.fresh:
-            bury(session.caller, session.info.options.state_namespace, record)
+        message = finish_uninstall(session, name) if name in session.info.uninstalls else _leave_running(session, name)
+        record = session.record(name)
         try:
             session.caller.delete(f"{COLLECTION}/{name}", delete_options(record.uid, record.resource_version))
         except ApiError as error:
             if not error.not_found:
                 raise error.about(addon=name) from error
     outcome = session.directory.outcome(name)
-    kept = len(record.inventory.entries)
     outcome.dropped, outcome.pending, outcome.phase = True, False, ""
-    outcome.message = f"its definition left git: {kept} objects keep running, the record is gone"
+    outcome.message = message
     session.directory.save_outcome(outcome)
     return outcome
+
+
+def _leave_running(session: Session, name: str) -> str:
+    record = session.record(name)
+    # A record that never got what its tombstone keeps has nothing to write over it.
+    if not record.fresh:
+        bury(session.caller, session.info.options.state_namespace, record)
+    return f"its definition left git: {len(record.inventory.entries)} objects keep running, the record is gone"
 
 
 def release(session: Session, name: str) -> Outcome:

@@ -37,6 +37,7 @@ from .records import apply_record, bootstrap_error, list_records
 from .removals import refuse_other_folder, removed_addons
 from .session import save_credential
 from .tombstones import read_tombstone
+from .uninstall_marks import settle_uninstalls
 
 _READS_ONLY = (
     f"this preview only reads, since its user may not read the Secret {KEY_SECRET}, as whoever may write can: nothing "
@@ -47,7 +48,10 @@ _READS_ONLY = (
 
 @dataclass(frozen=True, slots=True)
 class DefinitionsRequest:
-    """What a run is to work on: repository, folder of definitions, cluster, options."""
+    """What a run is to work on: repository, folder of definitions, cluster, options.
+
+    ``rehearse_uninstall`` names add-ons that a preview takes for marked and removed.
+    """
 
     repo: str
     revision: str
@@ -58,6 +62,7 @@ class DefinitionsRequest:
     process: int
     progress: Callable[[str], None]
     expectation: Expectation | None = None
+    rehearse_uninstall: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +90,8 @@ def read_definitions(request: DefinitionsRequest) -> DefinitionsResult:
         raise CredentialError(
             "is no name of an account", subject="addon_impersonate", hint="give system:serviceaccount:…"
         )
+    if request.rehearse_uninstall and not request.check:
+        raise DefinitionError("is for check mode only", subject="addon_rehearse_uninstall", hint="add --check")
     directory = RunDirectory.create(request.process)
     try:
         warnings: list[str] = []
@@ -192,6 +199,8 @@ def _open_run(
     written = _write_records(client, checkout, files, info, known)
     _recall(client, info, known)
     _refuse_from_elsewhere(info, known)
+    for sourced in settle_uninstalls(checkout, info, known, files.valid, request.rehearse_uninstall):
+        directory.save_definition(sourced)
     _save(directory, info, files, known, discovery)
     save_credential(directory, credential, request.access, key or secrets.token_bytes(32))
     return DefinitionsResult(directory, info, known, written, files.ignored)
@@ -264,13 +273,14 @@ def _write_records(
             and record.from_git
             and _same_spec(record, spec)
             and record.annotations.get(SOURCE_ANNOTATION) == source
+            and record.source_blob == sourced.blob
         ):
             continue
         written.append(name)
         if info.check:
             continue
         try:
-            records[name] = apply_record(client, record_manifest(name, spec, source))
+            records[name] = apply_record(client, record_manifest(name, spec, source, sourced.blob))
         except ApiError as error:
             if error.status == 403:
                 raise
@@ -296,7 +306,7 @@ def _source(checkout: Checkout, sourced: SourcedDefinition, record: Record | Non
 def _recall(client: Client, info: RunInfo, records: dict[str, Record]) -> None:
     """Plan add-ons that return with what their tombstones kept; their records get it under the lock."""
     hidden = []
-    for name in list(info.order):
+    for name in [*info.order, *(name for name in info.removed if records[name].uninstall_mark)]:
         record = records.setdefault(name, Record(name))
         if not record.fresh:
             continue
@@ -307,7 +317,7 @@ def _recall(client: Client, info: RunInfo, records: dict[str, Record]) -> None:
                 raise
             hidden.append(name)
         except DocumentError as error:
-            info.order.remove(name)
+            (info.order if name in info.order else info.removed).remove(name)
             info.invalid.append(InvalidDefinition("", name, str(error)))
     if hidden:
         info.warnings.append(

@@ -10,31 +10,39 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from ..model.errors import GraphError
 from ..model.graph import Edge
-from ..model.kinds import API_SERVICE, RBAC_KINDS, RUNS_PODS
+from ..model.kinds import API_SERVICE, RBAC_KINDS, RUNS_PODS, WEBHOOK_CONFIGURATIONS
 from ..model.names import DEPENDS_ON_ANNOTATION
 from ..model.objects import GroupKind, Manifest, ObjectKey
 from ..model.shapes import mapping_of
+from ..model.uninstall import Footprint
 from .object_graph import ObjectOrder
 
 _RIGHTS = RBAC_KINDS | {("", "ServiceAccount")}
 _RUNNING = RUNS_PODS | {("", "Service")}
 """What an operator or a server consists of."""
 
+_Rule = tuple[list[ObjectKey], list[ObjectKey], str]
+"""What goes first, and then what, and why."""
+
 _After = dict[ObjectKey, dict[ObjectKey, str]]
 """What each object is deleted after, with the reason."""
 
 
 def deletion_edges(
-    manifests: Mapping[ObjectKey, Manifest], custom: Collection[GroupKind]
+    manifests: Mapping[ObjectKey, Manifest], custom: Collection[GroupKind], uninstalled: Footprint | None = None
 ) -> dict[ObjectKey, list[Edge[ObjectKey]]]:
     """For each object the edges to those that have to be gone before it is deleted; they close no cycle.
 
     :param manifests: the live objects that are to be deleted.
     :param custom: the kinds among them that a CustomResourceDefinition defines.
+    :param uninstalled: of the applied version, when all of the add-on goes.
     """
     after = _inverted(manifests)
     reach = _Reach(after)
-    for firsts, thens, reason in _rules(manifests, custom):
+    rules = list(_rules(manifests, custom))
+    if uninstalled:
+        rules = [*_as_applied(manifests, uninstalled), *rules, _interceptors_first(manifests)]
+    for firsts, thens, reason in rules:
         for then in thens:
             # What people ordered by annotation counts more than these rules.
             possible = [first for first in firsts if first != then and not reach.comes_after(first, then)]
@@ -64,10 +72,7 @@ def _without_annotation(manifest: Manifest) -> Manifest:
     return {**manifest, "metadata": {**metadata, "annotations": kept}}
 
 
-def _rules(
-    manifests: Mapping[ObjectKey, Manifest], custom: Collection[GroupKind]
-) -> Iterator[tuple[list[ObjectKey], list[ObjectKey], str]]:
-    """What else goes first, and then what, and why."""
+def _rules(manifests: Mapping[ObjectKey, Manifest], custom: Collection[GroupKind]) -> Iterator[_Rule]:
     made = [key for key in manifests if key.group_kind in custom]
     running = [key for key in manifests if key.group_kind in _RUNNING]
     rights = [key for key in manifests if key.group_kind in _RIGHTS]
@@ -79,6 +84,19 @@ def _rules(
             group = mapping_of(manifest.get("spec")).get("group")
             yield [key for key in manifests if key.group == group], [service], "is served by it"
             yield [service], running, "may be answered by it"
+
+
+def _as_applied(going: Collection[ObjectKey], footprint: Footprint) -> Iterator[_Rule]:
+    """The edges of the applied version: live objects may have lost some, and what is kept may have told others."""
+    for one in footprint.objects:
+        if one.key in going:
+            yield [one.key], [blocker for blocker in one.blockers if blocker in going], "was applied after it"
+
+
+def _interceptors_first(going: Collection[ObjectKey]) -> _Rule:
+    """Unanswered, a webhook refuses requests, and an APIService holds up every deletion of a namespace."""
+    first = [key for key in going if key.group_kind in {API_SERVICE, *WEBHOOK_CONFIGURATIONS}]
+    return first, [key for key in going if key not in first], "may be needed to answer it"
 
 
 class _Reach:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from ..model.bundle import Bundle
 from .session import Session
@@ -23,6 +23,18 @@ def dependencies(session: Session, name: str) -> list[str]:
                 found.append(other)
                 queue.append(other)
     return found
+
+
+def dependents(session: Session, name: str) -> list[str]:
+    """The add-ons with a record that name this one in ``dependsOn``: by their file if this run syncs it."""
+
+    def needs(other: str) -> Collection[str]:
+        if other in session.info.order:
+            return session.directory.definition(other).definition.depends_on
+        return session.record(other).spec.get("dependsOn") or ()
+
+    needing = (other for other in sorted(session.records) if name in needs(other))
+    return [other for other in needing if not session.directory.outcome(other).dropped]
 
 
 def bundles_of_dependencies(session: Session, name: str) -> Iterator[Bundle]:

@@ -13,16 +13,17 @@ from ..model.record import Record
 from ..model.wording import listed
 from .approvals import Consent, seek_consent
 from .session import Session
+from .uninstall_gate import uninstall_obstacle
 
 
 def judge(session: Session, made: Plan, bundle: Bundle) -> None:
     """Set the gate that holds the plan back, the strictest first."""
     made.rights.keep_needed({item.key: item.action for item in made.items})
     definition = session.directory.definition(made.name).definition
-    consent = seek_consent(session, made, manual=definition.manual_sync)
+    consent = seek_consent(session, made, manual=definition.manual_sync and not made.uninstall)
     case = _Case(made, bundle, definition, session.record(made.name), consent)
     made.gate, made.gate_reason = "", ""
-    for gate, reason_of in _GATES:
+    for gate, reason_of in _gates_of_uninstall(session) if made.uninstall else _GATES:
         if reason := reason_of(case):
             made.gate, made.gate_reason = gate, reason
             return
@@ -138,6 +139,16 @@ _GATES: tuple[tuple[Gate, Callable[[_Case], str]], ...] = (
     ("manual-sync", lambda case: case.consent.unrequested),
 )
 """What holds a plan back, with what says why, empty where it does not."""
+
+
+def _gates_of_uninstall(session: Session) -> tuple[tuple[Gate, Callable[[_Case], str]], ...]:
+    """It takes nothing over, and its mark is the request that ``manualSync`` waits for."""
+    return (
+        ("refused", _lacks_rights),
+        ("refused", _refused),
+        ("uninstall", lambda case: uninstall_obstacle(session, case.made, case.bundle)),
+        ("review", lambda case: case.consent.unreviewed),
+    )
 
 
 def _more(made: Plan) -> str:

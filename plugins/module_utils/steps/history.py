@@ -48,6 +48,11 @@ def history_after(session: Session, outcome: Outcome, *, news: bool) -> list[Ent
     return with_entry(history, entry | {name: value for name, value in details.items() if value})
 
 
+def history_after_uninstall(session: Session, name: str) -> list[Entry]:
+    """The history for the tombstone, and so for the record of a later installation."""
+    return with_entry(session.record(name).history, _entry(session, name) | {"outcome": "Uninstalled"})
+
+
 def _entry(session: Session, name: str) -> Entry:
     info, bundle, plan = session.info, session.directory.bundle(name), session.directory.plan(name)
     entry = {

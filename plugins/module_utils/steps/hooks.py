@@ -47,7 +47,7 @@ def run_hooks(session: Session, name: str, event: Event, progress: Progress) -> 
     if event not in plan.hooks.events:
         return
     with failure_kept(session, name), held(session, name) as renewal:
-        if plan.hooks.operation in ("install", "upgrade"):
+        if plan.hooks.operation in ("install", "upgrade", "delete"):
             write_ahead(session, name)
         operation = session.record(name).operation_for(plan.hooks.operation, bundle)
         if event not in operation.done:

@@ -25,6 +25,7 @@ from .plan_of_source import SourcePlanner
 from .rights import missing_rights
 from .session import Progress, Session
 from .shown_states import States
+from .uninstall_report import uninstall_report
 
 
 def plan(session: Session, name: str, progress: Progress) -> Plan:
@@ -59,6 +60,8 @@ def _replan_reason(session: Session, known: Plan) -> str:
     """Why a stored plan may not be carried out as it stands; empty when it may."""
     if session.record(known.name).resource_version != known.record_version:
         return "its hooks ran" if session.directory.outcome(known.name).hooks else "its record moved"
+    if known.uninstall and session.directory.outcome(known.name).locked:
+        return "an uninstall goes by what the add-ons before it left"
     if any(item.verdict in ("simulated", "unknown") for item in known.items):
         return "some objects could not be checked before"
     changed = changed_dependency(session, known.name)
@@ -87,10 +90,13 @@ def _plan(session: Session, bundle: Bundle, progress: Progress, known: Plan | No
         notes=left.notes,
         unknown=left.unknown,
     )
+    if bundle.name in session.info.uninstalls:
+        made.uninstall = uninstall_report(session, made, bundle, states)
     if known and session.directory.outcome(bundle.name).hooks:
         _go_on_with(session, known, made)
     else:
-        made.hooks = plan_hooks(session, bundle, operation_of(record, bundle, made.items))
+        operation = "delete" if made.uninstall else operation_of(record, bundle, made.items)
+        made.hooks = plan_hooks(session, bundle, operation)
     note_inputs(session.key, made, bundle, record.inventory)
     seal(session.key, made)
     made.rights = missing_rights(session, made, bundle, fresh=fresh)

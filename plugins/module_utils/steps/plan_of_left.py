@@ -1,6 +1,7 @@
 """Plans what left the source: objects that the inventory has and the bundle has not are pruned, or kept and why.
 
 When the record was lost, the label on the objects tells what the inventory would: they are kept, and remembered again.
+In an uninstall everything left the source, and neither ``prune`` nor ``maxDelete`` has a say.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from ..model.bundle import Bundle
 from ..model.definition import Definition
 from ..model.errors import ClusterError
 from ..model.finalizers import held_by
-from ..model.inventory import InventoryEntry
+from ..model.inventory import Inventory, InventoryEntry
 from ..model.keep_policies import keep_reason
 from ..model.names import OWNER_LABEL
 from ..model.objects import Manifest, ObjectKey
@@ -66,9 +67,19 @@ class LeftPlanner:
     def definition(self) -> Definition:
         return self.session.directory.definition(self.bundle.name).definition
 
+    @property
+    def uninstalls(self) -> bool:
+        return self.bundle.name in self.session.info.uninstalls
+
+    @cached_property
+    def inventory(self) -> Inventory:
+        """The record's; in an uninstall with what was saved of the applied version, in case the record forgot it."""
+        saved = {one.key: InventoryEntry(one.key, one.version, "pending") for one in self.bundle.footprint.objects}
+        return Inventory(saved | self.session.record(self.bundle.name).inventory.entries)
+
     @cached_property
     def snapshot(self) -> Snapshot:
-        kinds = {key.group_kind for key in self.session.record(self.bundle.name).inventory.entries}
+        kinds = {key.group_kind for key in self.inventory.entries}
         return self.session.fresh_snapshot(kinds) if self.fresh else self.session.snapshot(kinds)
 
     def left(self, present: set[str]) -> Left:
@@ -78,9 +89,9 @@ class LeftPlanner:
             that an entry of the old group is no object of its own.
         """
         record = self.session.record(self.bundle.name)
-        if record.fresh:
+        if record.fresh and not self.bundle.footprint.objects:
             return self._forgotten(present)
-        left, found = record.inventory.left_source(self.bundle.keys()), Left()
+        left, found = self.inventory.left_source(self.bundle.keys()), Left()
         if not left:
             return found
         snapshot = self.snapshot
@@ -93,7 +104,8 @@ class LeftPlanner:
             if item:
                 found.notes.append(f"{entry.key}: {item}")
         self._keep_owners(found.items)
-        self._guard(found.items, len(record.inventory.entries))
+        if not self.uninstalls:
+            self._guard(found.items, len(record.inventory.entries))
         for item in found.items:
             item.action = "keep" if item.reason else "prune"
             if item.action == "prune":
@@ -204,17 +216,20 @@ class LeftPlanner:
         elif not entry.uid and own_entry({"managedFields": metadata.managed_fields}) is None:
             # A run that was killed left no uid behind; then our own apply has to show in the object.
             made.reason = "was never applied by this add-on"
-        elif self.open_render:
-            made.reason = f"may be in the source all the same: {self.open_render}"
-        elif not self.definition.prune:
-            made.reason = "left the source; prune is off"
-        elif self.left_out:
-            made.reason = f"left the source; stays until {self.left_out} can be applied"
+        elif not self.uninstalls:
+            made.reason = self._why_not_pruned()
         made.uid = metadata.uid
         if metadata.deletion_timestamp:
             held = held_by({"metadata": {"finalizers": metadata.finalizers}})
             self._deleting[made.key] = f"is being deleted already{held}"
         return made
+
+    def _why_not_pruned(self) -> str:
+        if self.open_render:
+            return f"may be in the source all the same: {self.open_render}"
+        if not self.definition.prune:
+            return "left the source; prune is off"
+        return f"left the source; stays until {self.left_out} can be applied" if self.left_out else ""
 
     def _keep_reason(self, entry: InventoryEntry, metadata: ObjectMetadata) -> str:
         def read() -> Manifest | None:

@@ -127,7 +127,8 @@ class _Deletion:
             live = self._live()
             keeping = TakenAlong(self.session).by_uid([(item.key, item.uid) for item in self.items])
             custom = {key.group_kind for key in live if definition_name(self.session, key.group, key.kind)}
-            edges = deletion_edges(live, custom)
+            bundle = self.session.directory.bundle(self.name) if self._uninstalls else None
+            edges = deletion_edges(live, custom, bundle.footprint if bundle else None)
             graph: Graph[ObjectKey, None] = Graph()
             for item in self.items:
                 if item.key in live:
@@ -141,6 +142,10 @@ class _Deletion:
         if any(result.state == "failed" for result in results.values()):
             raise _failure(self.name, results)
         return self._pruned
+
+    @property
+    def _uninstalls(self) -> bool:
+        return self.name in self.session.info.uninstalls
 
     @property
     def _pruned(self) -> list[PlanItem]:
@@ -182,9 +187,9 @@ class _Deletion:
 
     @cached_property
     def _seconds(self) -> float:
-        """How long an object may take to go: as long as others may take to become ready, at most a minute."""
-        wait = self.session.directory.definition(self.name).definition.wait
-        return min(_GONE_WITHIN_SECONDS, float(wait or _GONE_WITHIN_SECONDS))
+        """How long an object may take to go: as long as others may take to become ready; in a sync at most a minute."""
+        wait = float(self.session.directory.definition(self.name).definition.wait or _GONE_WITHIN_SECONDS)
+        return wait if self._uninstalls else min(_GONE_WITHIN_SECONDS, wait)
 
     def _stuck(self, item: PlanItem, seconds: float) -> PlanError:
         finalizers = self.departures.finalizers(item.key)

@@ -11,6 +11,7 @@ from ..model.outcome import Outcome, Phase
 from ..model.plan import Plan
 from ..model.plan_digests import digest_of_drop
 from ..model.record import Record
+from .applied_version import is_unsaved
 from .approvals import unreviewed_drop
 from .claims import Claims, settle_claims
 from .dependencies import failed_dependency
@@ -32,6 +33,7 @@ GATE_PHASES: dict[str, Phase] = {
     "adoption": "Blocked",
     "review": "Error",
     "manual-sync": "OutOfSync",
+    "uninstall": "Blocked",
 }
 
 
@@ -45,7 +47,7 @@ def queue(session: Session) -> Queue:
             result.converge.append(name)
     bundles = {bundle.name: bundle for bundle in session.directory.bundles()}
     claims = Claims.of(session, bundles.values())
-    plans = {name: session.directory.plan(name) for name in info.order}
+    plans = {name: session.directory.plan(name) for name in info.planned}
     for name, plan in plans.items():
         bundle = bundles.get(name)
         if plan and bundle:
@@ -54,20 +56,22 @@ def queue(session: Session) -> Queue:
             session.directory.save_plan(plan)
     for name, plan in plans.items():
         outcome = session.directory.outcome(name)
-        outcome.skipped = failed_dependency(session, name)
+        outcome.skipped = failed_dependency(session, name) if name in info.order else ""
         due = _planned(session, outcome, plan, bundles.get(name)) if plan else _failed(session, outcome)
         session.directory.save_outcome(outcome)
         if outcome.skipped:
             result.skipped[name] = outcome.skipped
-        elif due:
+        elif due or (name in info.order and session.record(name).uninstall_stage):
             result.converge.append(name)
-    for name in info.removed:
+    for name in (name for name in info.removed if name not in info.uninstalls):
         outcome = Outcome(name, phase="Pending", message="its definition left git", pending=True)
         outcome.digest = digest_of_drop(session.key, session.record(name))
         if reason := unreviewed_drop(session, name):
             outcome.phase, outcome.message = "Error", reason
         session.directory.save_outcome(outcome)
         result.converge.append(name)
+    # Last, so that what takes objects over from them, or depended on them, has had its turn.
+    result.converge.sort(key=lambda name: name in info.uninstalls)
     return result
 
 
@@ -105,7 +109,7 @@ def _planned(session: Session, outcome: Outcome, plan: Plan, bundle: Bundle | No
         outcome.phase = "Error"
         outcome.error = outcome.message = plan.left_out_reason
         return True
-    return plan.pending or _unrecorded(plan, bundle, record)
+    return plan.pending or _unrecorded(plan, bundle, record) or is_unsaved(session, record)
 
 
 def _unrecorded(plan: Plan, bundle: Bundle | None, record: Record) -> bool:

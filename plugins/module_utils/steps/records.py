@@ -60,6 +60,12 @@ def read_record(session: Session, name: str) -> Record | None:
     return record
 
 
+def annotate_record(client: Client, name: str, annotations: dict[str, str | None]) -> Record:
+    """Set annotations as people do, so that no sync takes them away; one set to ``None`` goes."""
+    body = {"metadata": {"annotations": annotations}}
+    return Record.from_manifest(client.patch(f"{COLLECTION}/{name}", body, content_type=MERGE_PATCH).body)
+
+
 def write_status(session: Session, name: str, changes: dict[str, Any]) -> Record:
     """Merge ``changes`` into a record's status; a field set to ``None`` goes.
 

@@ -56,7 +56,7 @@ def removed_addons(
     for folder, names in elsewhere.items():
         warnings.append(f"left alone, since they come from the folder {folder}, not from {path}: {', '.join(names)}")
     if not only:
-        _refuse_mass_removal(checkout, path, records, removed)
+        _refuse_mass_removal(checkout, path, records, [name for name in removed if not _is_marked(records[name])])
     return removed, warnings
 
 
@@ -80,6 +80,11 @@ def refuse_other_folder(checkout: Checkout, path: str, records: dict[str, Record
             hint="check addon_path, and which cluster it is; if they are to come from here from now on, remove those "
             f"files, or run: kubectl annotate radd {' '.join(clashes)} {SOURCE_ANNOTATION}-",
         )
+
+
+def _is_marked(record: Record) -> bool:
+    """Whether somebody announced that this very file would go."""
+    return bool(record.uninstall_mark) and record.uninstall_mark == record.source_blob
 
 
 def _is_from(record: Record, path: str) -> bool:

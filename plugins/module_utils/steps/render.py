@@ -35,6 +35,7 @@ from .session import Progress, Session
 from .source_tools import source_checkout, tools_of
 from .sources.registry import source_for
 from .sources.source import Preparation, Rendered, SourceRequest
+from .uninstall import uninstall_bundle
 
 _MOST_NAMED = 5
 
@@ -51,8 +52,11 @@ def render(session: Session, name: str, progress: Progress) -> Bundle:
     if known and not _outdated(session, known):
         return known
     with failure_kept(session, name), held_if_taken(session, name):
-        started: list[str] = []
-        bundle = install_or_upgrade(session, name, partial(_render, session, name, progress, started))
+        if name in session.info.uninstalls:
+            bundle = uninstall_bundle(session, name)
+        else:
+            started: list[str] = []
+            bundle = install_or_upgrade(session, name, partial(_render, session, name, progress, started))
     session.directory.save_bundle(bundle)
     return bundle
 

@@ -11,6 +11,7 @@ from ..model.expectation import outline
 from ..model.outcome import Outcome
 from ..model.plan import Action, Plan, count_simulated
 from ..model.plan_document import plan_document
+from ..model.review import bounded
 from ..model.wording import counted, listed, printable, shortened
 from .review_files import ReviewFiles, failure_to_write, review_of, write_review
 from .session import Session
@@ -24,6 +25,7 @@ _PLANNED = {
     "pruned": ("prune",),
 }
 _COLUMN_CHARACTERS = 80
+_UNINSTALL_LINES = 50
 
 FAIL_ON = ("Error", "Blocked", "OutOfSync", "unknown", "changes")
 
@@ -62,7 +64,7 @@ def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run:
         session.directory.remove()
     reasons = [printable(reason) for reason in failed if reason]
     warnings = [f"warning: {text}" for text in info.warnings]
-    lines = [*_table(addons), *_rights(outcomes), *info.nameless, *warnings]
+    lines = [*_table(addons), *_rights(outcomes), *_uninstalls(plans, info.check), *info.nameless, *warnings]
     return Summary(
         addons=addons,
         table=[*map(printable, lines), *(_digests(outcomes) if info.check and info.comparable else [])],
@@ -72,9 +74,9 @@ def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run:
 
 
 def _plans(session: Session, outcomes: list[Outcome], all_of_them: bool) -> dict[str, Plan]:
-    """The plans that are told of, each read once: all for files, else those of a preview with changes."""
+    """The plans that are told of, each read once: all for files, else uninstalls and a preview's changes."""
     told = [outcome.name for outcome in outcomes if all_of_them or (session.info.check and outcome.pending)]
-    plans = {name: session.directory.plan(name) for name in told}
+    plans = {name: session.directory.plan(name) for name in dict.fromkeys([*told, *session.info.uninstalls])}
     return {name: plan for name, plan in plans.items() if plan}
 
 
@@ -108,12 +110,12 @@ def _why(outcome: Outcome, check: bool, plan: Plan | None) -> str:
     if outcome.skipped:
         reasons = [f"skipped: {outcome.skipped}", outcome.unrecorded]
     elif check and outcome.pending and not any(reasons):
-        reasons = ["changes pending"]
+        reasons = ["to be uninstalled" if plan and plan.uninstall else "changes pending"]
     if check and outcome.pending:
         reasons += _warnings_of_preview(outcome, plan)
     if outcome.hooks and not outcome.error:
         reasons.append(f"ran {counted(len(outcome.hooks), 'hook')}")
-    if outcome.kept and not outcome.error:
+    if outcome.kept and not outcome.error and not (plan and plan.uninstall):
         kept = [f"{item.key} ({item.reason})" for item in outcome.kept]
         reasons.append(f"kept: {listed(kept, 2)}")
     if outcome.notes:
@@ -164,6 +166,20 @@ def _rights(outcomes: list[Outcome]) -> list[str]:
             lines.append(f"{outcome.name}: rights that {outcome.rights.user} lacks")
             # Blanks in front would go.
             lines += [f"| {line}" for line in outcome.rights.table()]
+    return lines
+
+
+def _uninstalls(plans: dict[str, Plan], check: bool) -> list[str]:
+    """Of each uninstall what stays and what hangs, since no record will tell; of a rehearsal also what goes."""
+    lines = []
+    for name, plan in plans.items():
+        if plan.uninstall is None:
+            continue
+        goes = [f"goes: {item.key}" for item in plan.with_action("prune") if check]
+        stays = [f"stays: {item.key} ({item.reason})" for item in plan.with_action("keep")]
+        told = [line for part in (goes, stays, plan.uninstall.lines()) for line in bounded(part, _UNINSTALL_LINES)]
+        if told:
+            lines += [f"{name}: {'rehearsal of its ' if check else ''}uninstall", *(f"| {line}" for line in told)]
     return lines
 
 

@@ -3,6 +3,7 @@
 addon_revision: ""
 addon_path: addons
 addon_only: []
+addon_rehearse_uninstall: []
 
 # The cluster, and as whom the add-ons are installed in it.
 addon_kubeconfig: ""

@@ -44,6 +44,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      addon_rehearse_uninstall:
+        description:
+          - Add-ons that a preview takes for marked and removed, so that it rehearses their uninstall. Check mode only.
+        type: list
+        elements: str
+        default: []
       addon_kubeconfig:
         description:
           - Kubeconfig file. If empty, the environment variable E(K8S_AUTH_KUBECONFIG) and the other C(K8S_AUTH_*) variables are

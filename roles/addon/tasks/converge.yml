@@ -16,13 +16,8 @@
         state: drop
       when: _addon_begin.removed
 
-    - name: Removed from git and marked for uninstall, which can't be done yet
-      rendimiento.addons.addon_status:
-        run: "{{ _addon_run.run }}"
-        name: "{{ _addon_name }}"
-        state: end
-        phase: Blocked
-        message: "{{ _addon_begin.reason }}"
+    - name: Removed from git and marked for uninstall
+      ansible.builtin.include_tasks: uninstall.yml
       when: _addon_begin.uninstall
 
     - name: Suspended or paused

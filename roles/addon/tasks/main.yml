@@ -8,6 +8,7 @@
         revision: "{{ addon_revision }}"
         path: "{{ addon_path }}"
         only: "{{ addon_only }}"
+        rehearse_uninstall: "{{ addon_rehearse_uninstall }}"
         kubeconfig: "{{ addon_kubeconfig or omit }}"
         context: "{{ addon_context or omit }}"
         impersonate: "{{ addon_impersonate }}"

@@ -72,8 +72,9 @@ def test_conditions(conditions: list[dict[str, Any]], state: str) -> None:
 
 
 def test_what_git_says_of_a_record() -> None:
-    manifest = record_manifest("web", {"namespace": "web"}, "addons/web.yaml@abc")
+    manifest = record_manifest("web", {"namespace": "web"}, "addons/web.yaml@abc", "b10b")
     assert manifest["spec"] == {"namespace": "web"}
     assert "status" not in manifest
     record = Record.from_manifest(manifest)
     assert (record.name, record.from_git, record.source_file) == ("web", True, "addons/web.yaml")
+    assert record.source_blob == "b10b"

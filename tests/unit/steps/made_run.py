@@ -65,7 +65,7 @@ def synced(**status: Any) -> dict[str, Any]:
         {"type": kind, "status": "True", "lastTransitionTime": "before"} for kind in ("Synced", "Healthy", "Ready")
     ]
     common = {"phase": "Synced", "message": "", "observedGeneration": 1, "conditions": conditions}
-    return {**common, "appliedHash": "digest", "renderKey": "render key", "objects": [], **status}
+    return {**common, "appliedHash": "digest", "renderKey": "render key", "objects": [], "deleteHooks": False, **status}
 
 
 class MadeRun:

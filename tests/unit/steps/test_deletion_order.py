@@ -9,6 +9,7 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.graph import Edge, Graph, Node
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import Manifest, ObjectKey, key_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.model.uninstall import Footprint, InstalledObject
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.deletion_order import deletion_edges
 
 RBAC = "rbac.authorization.k8s.io/v1"
@@ -51,8 +52,8 @@ SERVED = made("served.io/v1", "Answer", "one")
 OTHER = made("v1", "ConfigMap", "unrelated")
 
 
-def edges(*manifests: Manifest) -> dict[ObjectKey, list[Edge[ObjectKey]]]:
-    found = deletion_edges({key_of(manifest): manifest for manifest in manifests}, {("x.io", "Thing")})
+def edges(*manifests: Manifest, uninstalled: Footprint | None = None) -> dict[ObjectKey, list[Edge[ObjectKey]]]:
+    found = deletion_edges({key_of(manifest): manifest for manifest in manifests}, {("x.io", "Thing")}, uninstalled)
     graph: Graph[ObjectKey, None] = Graph()
     for key, wanted in found.items():
         graph.add(Node(key, lambda: None, wanted))
@@ -97,6 +98,20 @@ def test_what_people_ordered_counts_more_and_what_makes_no_sense_does_not(text: 
     first = {edge.key for edge in found[key_of(THING)]}
     assert first == (set() if text == "nonsense" else {key_of(OPERATOR)})
     assert key_of(THING) in {edge.key for edge in found[key_of(SERVICE)]}
+
+
+def test_an_uninstall_deletes_an_api_before_all_that_it_does_not_serve() -> None:
+    found = edges(API, SERVED, OTHER, uninstalled=Footprint())
+    assert [[edge.key for edge in found[key_of(one)]] for one in (SERVED, API, OTHER)] == [
+        [],
+        [key_of(SERVED)],
+        [key_of(API)],
+    ]
+
+
+def test_an_uninstall_follows_blockers_that_the_live_objects_do_not_tell() -> None:
+    applied = Footprint([InstalledObject(key_of(CONFIG), "v1", [key_of(OTHER), key_of(ROLE)])])
+    assert [edge.key for edge in edges(CONFIG, OTHER, uninstalled=applied)[key_of(OTHER)]] == [key_of(CONFIG)]
 
 
 def test_a_cycle_of_annotations_is_given_up() -> None:

@@ -30,6 +30,7 @@ CASES: list[tuple[str, dict[str, Any], bool, str, str]] = [
     ("another phase", {"items": [SAME], "status": synced(objects=HAS_A, phase="Error")}, True, "", ""),
     ("not healthy", {"items": [SAME], "status": synced(objects=HAS_A, conditions=[])}, True, "", ""),
     ("another generation", {"items": [SAME], "status": synced(objects=HAS_A, observedGeneration=0)}, True, "", ""),
+    ("version not saved", {"items": [SAME], "status": synced(objects=HAS_A, deleteHooks=None)}, True, "", ""),
     ("another digest", {"items": [SAME], "status": synced(objects=HAS_A, appliedHash="old")}, True, "", ""),
     ("another render key", {"items": [SAME], "status": synced(objects=HAS_A, renderKey="old")}, True, "", ""),
     ("not in the inventory", {"items": [SAME], "status": synced()}, True, "", ""),
