@@ -66,6 +66,20 @@ def hook(event: str, version: str) -> Object:
     return config_map(event, data={"version": version}, annotations={"helm.sh/hook": event})
 
 
+def failing_hook(event: str) -> Object:
+    made = job("check", annotations={"helm.sh/hook": event})
+    made["spec"]["backoffLimit"] = 0
+    made["spec"]["template"]["metadata"] = {"labels": {"test.io/outcome": "fail"}}
+    return made
+
+
+def leave_git(app: Reviewed) -> str:
+    """Remove the definition; returns the mark that would make an uninstall of it."""
+    mark = app.stage.repository.undefine(app.name)
+    app.stage.repository.commit()
+    return mark
+
+
 def ran(run: AddonRun) -> list[str]:
     return [f"{one.key.name} {one.outcome}" for one in run.outcome.hooks]
 
@@ -231,10 +245,7 @@ def test_what_an_approved_hook_takes_away_is_restored(upgrade: Reviewed, monkeyp
 
 
 def test_a_failed_hook_is_tried_again_under_the_same_approval(manual: Reviewed) -> None:
-    failing = job("check", annotations={"helm.sh/hook": "post-upgrade"})
-    failing["spec"]["backoffLimit"] = 0
-    failing["spec"]["template"]["metadata"] = {"labels": {"test.io/outcome": "fail"}}
-    manual.commit("2", hook("pre-upgrade", "2"), failing, manualSync=True)
+    manual.commit("2", hook("pre-upgrade", "2"), failing_hook("post-upgrade"), manualSync=True)
     plan = manual.review()
     manual.request(plan["addons"][manual.name]["digest"])
 
@@ -244,6 +255,38 @@ def test_a_failed_hook_is_tried_again_under_the_same_approval(manual: Reviewed) 
         ("Error", 2),
         ("Synced", None),
     ]
+
+
+def test_a_record_is_dropped_only_when_that_was_reviewed(upgrade: Reviewed) -> None:
+    before = upgrade.review()
+    leave_git(upgrade)
+
+    assert "the review does not cover that its record is dropped" in held(upgrade.sync(before))
+    assert upgrade.sync(upgrade.review()).outcome.dropped
+
+
+def test_an_uninstall_needs_a_review_of_its_own(upgrade: Reviewed) -> None:
+    mark = leave_git(upgrade)
+    of_drop = upgrade.review()
+    upgrade.kubectl.annotate(upgrade.name, uninstall=mark)
+    assert "settings (new in the plan: prune)" in held(upgrade.sync(of_drop))
+
+    plan = upgrade.review()
+    upgrade.edit("old", key="precious")
+    assert "old (changed in the cluster)" in held(upgrade.sync(plan))
+
+    assert upgrade.sync(upgrade.review()).outcome.dropped
+    assert not upgrade.has("old")
+
+
+def test_an_uninstall_that_stopped_between_its_hooks_goes_on_under_its_review(app: Reviewed) -> None:
+    app.commit("1", job("backup", annotations={"helm.sh/hook": "pre-delete"}), failing_hook("pre-delete"))
+    synced(app.sync())
+    app.kubectl.annotate(app.name, uninstall=leave_git(app))
+    plan = app.review()
+
+    assert ran(app.sync(plan)) == ["backup Succeeded", "check Failed"]
+    assert ran(app.sync(plan)) == ["check Failed"]
 
 
 # Sync requests
@@ -296,6 +339,19 @@ def test_a_request_outlives_a_kill_but_covers_nothing_new(manual: Reviewed, ask:
     )
     synced(manual.sync())
     assert not manual.has("old")
+
+
+def test_requests_count_from_the_start_when_a_definition_returns(manual: Reviewed) -> None:
+    manual.raise_counter(7)
+    synced(manual.sync())
+    leave_git(manual)
+    assert manual.sync().outcome.dropped
+    manual.commit("3", STEADY, manualSync=True)
+    held(manual.sync(), "OutOfSync")
+
+    manual.raise_counter(1)
+    synced(manual.sync())
+    assert (manual.version, len(manual.status["history"])) == ("3", 3)
 
 
 def test_a_request_that_comes_during_a_sync_is_for_the_next_one(app: Reviewed) -> None:

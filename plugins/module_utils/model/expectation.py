@@ -85,7 +85,7 @@ def outline(document: dict[str, Any]) -> dict[str, Any]:
         return {part: quote(one[part], safe=":") for part in _IDENTITY}
 
     def brief(item: dict[str, Any]) -> dict[str, Any]:
-        facts = {part: item[part] for part in ("action", "digest", "inputs", "event") if part in item}
+        facts: dict[str, Any] = {part: item[part] for part in ("action", "digest", "inputs", "event") if part in item}
         return {"object": identity(item["object"]), **facts}
 
     addons = {}

@@ -33,7 +33,7 @@ def seal(key: bytes, plan: Plan) -> None:
         item.digest = keyed_hash(key, [*intent_of(item), item.inputs])
     digests = sorted(item.digest for item in (*plan.items, *plan.hooks.due))
     gone = sorted(one.to_json() for one in plan.gone)
-    plan.digest = keyed_hash(key, [plan.name, plan.bundle_digest, digests, gone])
+    plan.digest = keyed_hash(key, [plan.name, plan.bundle_digest, digests, gone, bool(plan.uninstall)])
 
 
 def digest_of_drop(key: bytes, record: Record) -> str:
