@@ -30,7 +30,7 @@ attributes:
     support: full
     details:
       - A default of the group must be an option of every member that the play uses; the options of cluster access are
-        those of M(rendimiento.addons.addon_adopt),
+        those of M(rendimiento.addons.addon_adopt), M(rendimiento.addons.addon_mark_uninstall),
         M(rendimiento.addons.addon_bootstrap), M(rendimiento.addons.addon_request_sync) and
         M(rendimiento.addons.addon_definitions) only.
     membership:
