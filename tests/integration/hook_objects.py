@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from typing import Any
 
 from tests.integration.audit import Requests
@@ -58,8 +57,3 @@ def deeds(requests: Requests, place: str) -> list[str]:
         if one.code == 201 or (one.verb == "delete" and one.code < 300):
             told.append(f"{'+' if one.code == 201 else '-'}{one.resource}/{one.name.replace(place, '*')}")
     return told
-
-
-def starts(requests: Requests, place: str) -> Counter[str]:
-    """How often each Job and Pod was created, by name."""
-    return Counter(deed.partition("/")[2] for deed in deeds(requests, place) if deed.startswith(("+jobs", "+pods")))

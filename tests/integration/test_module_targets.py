@@ -170,6 +170,7 @@ def test_an_interpreter_without_the_libraries_says_what_to_install(plays: Plays,
         "addon_adopt": {"repo": str(ROOT), "namespace": "x"},
         "addon_bootstrap": {},
         "addon_definitions": {"repo": str(ROOT)},
+        "addon_hooks": {"run": "/nowhere", "name": "x", "event": "test"},
         "addon_request_sync": {},
         "addon_status": {"run": "/nowhere", "state": "queue"},
     }

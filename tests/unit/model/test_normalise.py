@@ -446,6 +446,24 @@ def test_hooks_stand_apart_and_tests_are_left_out(annotation: dict[str, str], ob
     assert (len(made.objects), len(made.hooks)) == (objects, hooks)
 
 
+@pytest.mark.parametrize(
+    ("annotation", "warning"),
+    [
+        ({"helm.sh/hook": "pre-install,crd-install"}, "is left out for its unknown hook crd-install"),
+        ({"helm.sh/hook-weight": "1.5"}, "is no whole number, so it counts as 0"),
+        ({"helm.sh/hook-delete-policy": "hook-succeded"}, "has the unknown delete policy hook-succeded"),
+    ],
+)
+def test_what_helm_ignores_of_a_hook_is_warned_of(annotation: dict[str, str], warning: str) -> None:
+    [told] = normalised(config(metadata={"annotations": {"helm.sh/hook": "pre-install", **annotation}})).warnings
+    assert warning in told
+
+
+def test_b49_a_weight_without_quotes_is_refused_with_its_place() -> None:
+    hook = config(metadata={"annotations": {"helm.sh/hook": "pre-install", "helm.sh/hook-weight": 5}})
+    assert "metadata.annotations.helm.sh/hook-weight is not text" in error_of(hook)
+
+
 # Secrets
 
 

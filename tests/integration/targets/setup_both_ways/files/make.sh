@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the namespace of the add-on and the gitops repository, whose commits are tagged first, second and last.
+# Makes the namespace of the add-on and the gitops repository, whose commits are tagged first, second, hooked and last.
 # Usage: make.sh SOURCE REPOSITORY KUBECTL KUBECONFIG
 set -eu
 
@@ -26,6 +26,17 @@ sed 's/level: info/level: debug/' both-ways/settings.yaml > changed
 mv changed both-ways/settings.yaml
 rm both-ways/retired.yaml
 commit second
+
+# It gets a hook.
+cat > both-ways/hook.yaml <<END
+apiVersion: v1
+kind: Pod
+metadata:
+  name: prepare
+  annotations: {helm.sh/hook: pre-install, helm.sh/hook-delete-policy: hook-succeeded}
+spec: {restartPolicy: Never, containers: [{name: main, image: none}]}
+END
+commit hooked
 
 # The whole add-on leaves.
 rm addons/both-ways.yaml

@@ -33,11 +33,13 @@ _PLACEHOLDER = re.compile(r"<secret [0-9a-f]+>")
 
 # What Ansible adds to the result of every module that returns the path of a file, and to no action's.
 _OF_THE_FILE = {"gid", "group", "mode", "owner", "size", "state", "uid"}
+_OF_A_HOOK_RUN = {"started", "seconds"}
 
 
 def comparable(value: Any) -> Any:
     if isinstance(value, dict):
-        left_out = {"invocation"} | (_OF_THE_FILE if "path" in value else set())
+        left_out = _OF_A_HOOK_RUN.copy() if "event" in value else {"invocation"}
+        left_out |= _OF_THE_FILE if "path" in value else set()
         return {name: comparable(part) for name, part in value.items() if name not in left_out}
     if isinstance(value, list):
         return [comparable(part) for part in value]
