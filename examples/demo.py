@@ -230,15 +230,16 @@ def tell() -> None:
     playbook("sync", *only, expected=r"mail-relay +Synced")
 
     chapter("5. OutOfSync: changes of the certificates wait until somebody asks for them")
-    run([kubectl, "patch", "radd", "certificates", "--type=merge", "--patch", '{"spec":{"syncRequest":1}}'])
+    playbook("request_sync", "-e", "addon_name=certificates")
     playbook("sync", "-e", "addon_only=certificates", expected=r"certificates +Synced")
 
-    chapter("6. Edit a chart's values, commit, preview the difference, and sync it")
+    chapter("6. Edit a chart's values, commit, preview the difference, sync it with its upgrade hook, run its test")
     edit("uptime/values/production.yaml", "memory: 96Mi", "memory: 128Mi")
     commit("More memory for uptime")
     only = ["-e", "addon_only=uptime"]
     playbook("sync", *only, "--check", "--diff")
-    playbook("sync", *only, expected=r"uptime +Synced +0 +1 ")
+    playbook("sync", *only, expected=r"uptime +Synced +0 +1 .*ran 1 hook")
+    playbook("tests", *only, expected="its tests passed")
 
     chapter("7. What leaves git: an object is pruned; the software of a definition keeps running")
     remove("dashboard/reports.yaml")
@@ -247,7 +248,14 @@ def tell() -> None:
     only = ["-e", "addon_only=dashboard,uptime"]
     playbook("sync", *only, expected=r"dashboard +Synced .* 1 +0\n.*its definition left git")
 
-    chapter("8. Sync everything again: nothing changed, so neither helm nor kustomize starts, and nothing is written")
+    chapter("8. Uninstall is an act of its own: rehearse it, mark the add-on, remove its file")
+    playbook("mark_uninstall", "-e", "addon_name=mail-relay", "--check", expected="goes: Deployment mail/mail-relay")
+    playbook("mark_uninstall", "-e", "addon_name=mail-relay")
+    remove("addons/mail-relay.yaml")
+    commit("No mail relay any more")
+    playbook("sync", "-e", "addon_only=mail-relay", expected="uninstalled")
+
+    chapter("9. Sync everything again: nothing changed, so neither helm nor kustomize starts, and nothing is written")
     output = playbook("sync", "-v", hidden=EVERYTHING, expected=r"\bchanged=0\b")
     if set(re.findall(r'"started": (\[[^]]*\])', output)) != {"[]"}:
         raise StepError(1, "a sync without changes started helm or kustomize")

@@ -84,7 +84,7 @@ def example_objects(addon: str, programs: Mapping[str, Path]) -> Iterator[tuple[
     namespace = definition["namespace"]
     yield f"Namespace {namespace}", "Namespace"
     for manifest in yaml.safe_load_all(printed(definition, programs)):
-        if manifest:
+        if manifest and "helm.sh/hook" not in manifest["metadata"].get("annotations", {}):
             kind, metadata = manifest["kind"], manifest["metadata"]
             place = "" if kind in CLUSTER_SCOPED else f"{metadata.get('namespace', namespace)}/"
             yield f"{kind} {place}{metadata['name']}", kind

@@ -29,7 +29,7 @@ _KEPT_SECONDS = 7 * 24 * 3600
 """The least time to live that a Job is created with. It gets its own when its end is recorded: gone before that, nobody
 could tell whether it has run, or why it failed. A finalizer would block its namespace after a killed run."""
 
-_SERVED_WITHIN_SECONDS = 30.0
+_COMES_WITHIN_SECONDS = 30.0
 
 
 @dataclass
@@ -75,8 +75,7 @@ class HookObjects:
         if treatment == "update":
             live = self.session.acting.apply(path, body, force=True).body
         else:
-            collection = path.rpartition("/")[0]
-            live = self.session.acting.create(collection, body, lambda found: _is_of(found, attempt), query=CREATE)
+            live = self._create(path.rpartition("/")[0], body, attempt)
         for group, version, kind, _namespaced in kinds_brought([body]):
             self._served(group, version, kind)
         return live
@@ -111,6 +110,17 @@ class HookObjects:
     def _path(self, hook: BundleObject, key: ObjectKey) -> str:
         return path_of(self.resource(hook), self._namespace(key), key.name)
 
+    def _create(self, collection: str, body: Manifest, attempt: Attempt) -> Manifest:
+        """A new namespace takes no Pod until a controller has given it its default ServiceAccount."""
+        until = time.monotonic() + min(self.seconds, _COMES_WITHIN_SECONDS)
+        while True:
+            try:
+                return self.session.acting.create(collection, body, lambda live: _is_of(live, attempt), query=CREATE)
+            except ApiError as error:
+                too_early = 'serviceaccount "default" not found' in error.text
+                if not too_early or time.monotonic() > until or self.renewal.lost.wait(0.2):
+                    raise
+
     def _delete(self, path: str, key: ObjectKey, live: Manifest) -> None:
         client, uid = self.session.acting, live["metadata"]["uid"]
 
@@ -133,7 +143,7 @@ class HookObjects:
         began, pace, title = time.monotonic(), Pace(), describe_kind(group, version, kind)
         resource = self.session.discovery.find(group, version, kind)
         while resource is None:
-            if time.monotonic() - began > min(self.seconds, _SERVED_WITHIN_SECONDS) or self.renewal.lost.wait(0.2):
+            if time.monotonic() - began > min(self.seconds, _COMES_WITHIN_SECONDS) or self.renewal.lost.wait(0.2):
                 raise HookError(f"{title} is not served by this cluster", hint="install what brings it first")
             if pace.is_due():
                 self.progress(f"waiting until {title} is served")

@@ -47,7 +47,7 @@ def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run:
     """Read all outcomes, write the files that are wanted, and remove the run directory."""
     info = session.info
     names = [*info.order, *(item.name for item in info.invalid if item.name), *info.removed]
-    outcomes = [session.directory.outcome(name) for name in dict.fromkeys(names)]
+    outcomes = [_outcome(session, name) for name in dict.fromkeys(names)]
     plans = _plans(session, outcomes, files.wanted)
     addons = {
         outcome.name: _facts(outcome, info.check, session.record(outcome.name).phase, plans.get(outcome.name))
@@ -71,6 +71,14 @@ def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run:
         failure=f"{'; '.join(reasons)}. The summary above says why" if reasons else "",
         plan=outline(plan_document(review)) if review and files.plan and info.check else None,
     )
+
+
+def _outcome(session: Session, name: str) -> Outcome:
+    """An invalid definition is an Error also in a run without a queue, as one of tests is."""
+    outcome = session.directory.outcome(name)
+    if not outcome.phase and name in session.info.protected:
+        outcome.phase, outcome.error = "Error", session.info.protected[name]
+    return outcome
 
 
 def _plans(session: Session, outcomes: list[Outcome], all_of_them: bool) -> dict[str, Plan]:

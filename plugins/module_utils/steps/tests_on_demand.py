@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..model.errors import DefinitionError, PlanError
+from ..model.errors import PlanError
 from ..model.plan import Plan
 from ..model.wording import counted
 from .convergence import release
@@ -19,11 +19,7 @@ def plan_tests(session: Session, name: str, progress: Progress) -> Plan:
     """A plan of nothing but the tests, kept in the run directory; an add-on that rests has none due.
 
     :raises PlanError: when it has tests, and the cluster does not run what they were written for.
-    :raises DefinitionError: when its file is invalid.
     """
-    with failure_kept(session, name):
-        if name in session.info.protected:
-            raise DefinitionError(session.info.protected[name])
     bundle = render(session, name, progress)
     record, outcome = session.record(name), session.directory.outcome(name)
     made = Plan(name, bundle.digest, record.resource_version, session.info.comparable)

@@ -19,7 +19,7 @@ argument_specs:
     author:
       - The rendimiento.addons authors
     options:
-      addon_repo:
+      addon_repo: &repo
         description:
           - A git checkout, a folder inside one, or the URL of a git repository. All paths are relative to it.
           - What is read is a commit, never uncommitted changes. Those are named in a warning.
@@ -27,18 +27,18 @@ argument_specs:
             O(addon_cache_dir), and git logs in by its own configuration, such as a credential helper or an SSH key.
         type: str
         required: true
-      addon_revision:
+      addon_revision: &revision
         description:
           - Branch, tag or commit to read. If empty, the checkout's C(HEAD), or the default branch of the URL.
           - Where a branch and a tag have the same name, write V(refs/heads/NAME) or V(refs/tags/NAME).
         type: str
         default: ""
-      addon_path:
+      addon_path: &path
         description:
           - Folder with the definition files. With one folder per cluster, one repository can serve several clusters.
         type: str
         default: addons
-      addon_only:
+      addon_only: &only
         description:
           - Names of the add-ons that this run is about; all if empty. The others stay untouched.
         type: list
@@ -50,42 +50,42 @@ argument_specs:
         type: list
         elements: str
         default: []
-      addon_kubeconfig:
+      addon_kubeconfig: &kubeconfig
         description:
           - Kubeconfig file. If empty, the environment variable E(K8S_AUTH_KUBECONFIG) and the other C(K8S_AUTH_*) variables are
             used, then E(KUBECONFIG), then C(~/.kube/config), then the service account of the pod that this runs in.
         type: path
         default: ""
-      addon_context:
+      addon_context: &context
         description:
           - Context of the kubeconfig. If empty, E(K8S_AUTH_CONTEXT), then the current one.
         type: str
         default: ""
-      addon_impersonate:
+      addon_impersonate: &impersonate
         description:
           - User that the run acts as in everything that add-ons install. The account that the bootstrap makes is
             V(system:serviceaccount:rendimiento-system:rendimiento-addons). Records and locks are always written by the caller.
           - If empty, the caller does it all.
         type: str
         default: ""
-      addon_state_namespace:
+      addon_state_namespace: &state_namespace
         description:
           - Namespace of the hash key, the locks and the tombstones. The same as for the bootstrap.
         type: str
         default: rendimiento-system
-      addon_helm:
+      addon_helm: &helm
         description:
           - The C(helm) program, version 4, a name or a path. If empty, C(helm) is looked for in E(PATH). Only add-ons that
             are charts need it.
         type: str
         default: ""
-      addon_kustomize:
+      addon_kustomize: &kustomize
         description:
           - The C(kustomize) program, a name or a path. If empty, C(kustomize) is looked for in E(PATH). Only add-ons that are
             kustomizations, or have C(patches), need it.
         type: str
         default: ""
-      addon_kustomize_allow:
+      addon_kustomize_allow: &kustomize_allow
         description:
           - What a kustomization may do beyond reading files of its repository. Each of these lets whoever writes to the
             repository reach the network, or run programs, on the machine that runs this.
@@ -98,12 +98,12 @@ argument_specs:
           - helm
           - plugins
         default: []
-      addon_program_seconds:
+      addon_program_seconds: &program_seconds
         description:
           - How long one call of C(helm), C(kustomize) or a fetch of C(git) may take, at least 1.
         type: int
         default: 120
-      addon_cache_dir:
+      addon_cache_dir: &cache_dir
         description:
           - Folder for charts, renders and clones that later runs use again, for this user alone. It holds Secrets as they are
             rendered. A run without it does the same, and takes longer.
@@ -152,7 +152,7 @@ argument_specs:
           - Requests that one step sends at the same time.
         type: int
         default: 8
-      addon_summary_file:
+      addon_summary_file: &summary_file
         description:
           - File that the summary is written to, as JSON, in check mode, too. None if empty.
         type: path
@@ -180,3 +180,30 @@ argument_specs:
           - Whether the run directory stays, to look at. It holds the login of the run.
         type: bool
         default: false
+
+  tests:
+    short_description: Run the test hooks of add-ons
+    version_added: 0.1.0
+    description:
+      - Runs the hooks of the event C(test), as C(helm test) does, for add-ons that are synced at this commit. It syncs nothing.
+      - A test that fails shows the end of its log, and fails the play when all add-ons are through. The phase of the record
+        stays as it is.
+      - In check mode it tells how many tests there are, with diff mode which.
+      - The playbook C(rendimiento.addons.tests) is a play with this entry point.
+    author:
+      - The rendimiento.addons authors
+    options:
+      addon_repo: *repo
+      addon_revision: *revision
+      addon_path: *path
+      addon_only: *only
+      addon_kubeconfig: *kubeconfig
+      addon_context: *context
+      addon_impersonate: *impersonate
+      addon_state_namespace: *state_namespace
+      addon_helm: *helm
+      addon_kustomize: *kustomize
+      addon_kustomize_allow: *kustomize_allow
+      addon_program_seconds: *program_seconds
+      addon_cache_dir: *cache_dir
+      addon_summary_file: *summary_file

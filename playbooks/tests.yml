@@ -1,0 +1,10 @@
+---
+- name: Run the test hooks of add-ons
+  hosts: localhost
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Test
+      ansible.builtin.import_role:
+        name: rendimiento.addons.addon
+        tasks_from: tests
