@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import base64
+import gzip
 import json
 import os
 import shlex
@@ -153,7 +155,9 @@ def taken_over_unchanged(site: Site, audit: Audit, **options: Any) -> Result:
 
     result = site.adopt(**options)
     assert result.values["proven"], "\n".join(result.report)
-    assert (result.values["counts"], result.warnings) == ({"adopt": 7, "unchanged": 1}, [])
+    # All kinds are searched, also those whose servers other tests have broken.
+    warnings = [text for text in result.warnings if "could not be listed" not in text]
+    assert (result.values["counts"], warnings) == ({"adopt": 7, "unchanged": 1}, [])
     assert not audit.since(mark).writes
 
     assert site.sync().outcome.count("adopt") == 7
@@ -271,6 +275,26 @@ def test_a_release_that_ended_half_way_is_taken_as_it_was_deployed(site: Site) -
     assert site.read()["values"] == {"level": "info"}
     assert "revision 2 of the Helm release is pending-upgrade" in result.warnings[0]
     assert result.values["letting_go"][0]["commands"][0].startswith("kubectl delete configmaps ")
+    with pytest.raises(AddonError, match=r"selects nothing .* is Helm's record"):
+        site.adopt(selector=f"name={site.name}", name=f"{site.name}-labelled")
+
+
+def test_a_forged_record_is_refused_or_pointed_out(site: Site) -> None:
+    site.install(SETTINGS, HELM_DRIVER="configmap")
+    record = f"sh.helm.release.v1.{site.name}.v1"
+    release = json.loads(gzip.decompress(base64.b64decode(site.get("configmap", record)["data"]["release"])))
+
+    def forged(**fields: Any) -> Result:
+        packed = base64.b64encode(gzip.compress(json.dumps(release | fields).encode())).decode()
+        site.stage.kubectl.merge("configmap", record, {"data": {"release": packed}}, site.name)
+        return site.adopt_release()
+
+    for value in ("\ud800", json.loads("[" * 600 + "]" * 600)):
+        with pytest.raises(AddonError, match="nested too deeply"):
+            forged(config={"level": value})
+    with pytest.raises(AddonError, match="can't be read"):
+        forged(manifest="{apiVersion: v1, kind: Secret, metadata: {name: [a]}}")
+    assert f"is about the release {site.name}/other" in forged(name="other").warnings[0]
 
 
 def test_what_is_refused_leaves_the_repository_as_it_was(site: Site, tmp_path: Path) -> None:
@@ -326,10 +350,26 @@ def test_secret_values_get_into_git_only_when_that_is_asked_for(site: Site) -> N
 
 def test_a_secret_value_that_was_left_out_is_not_in_the_difference(site: Site) -> None:
     template = json.dumps(web([{"name": "LOGIN", "value": "{{ .Values.password }}"}]))
-    site.install({"templates/web.yaml": template}, {"password": PASSWORD})
+    site.install({"templates/web.yaml": template}, {"password": f"!'{PASSWORD}"})
     result = site.adopt_release(secrets="omit")
-    assert "value: <secret " in "\n".join(result.report)
+    assert "<secret " in "\n".join(result.report)
     assert PASSWORD not in str(result)
+
+
+def test_a_secret_value_that_a_hook_would_lose_is_a_difference(site: Site) -> None:
+    login = secret("login") | {"data": {"password": "{{ .Values.password | default (randAlphaNum 24) | b64enc }}"}}
+    login["metadata"]["annotations"] = {"helm.sh/hook": "pre-install,pre-upgrade"}
+    site.install({**SETTINGS, "templates/login.yaml": json.dumps(login)}, {"password": PASSWORD, "token": "unused"})
+    result = site.adopt_release(secrets="omit")
+    assert result.values["differences"] == ["value password (left out, and hooks would run without it)"]
+
+
+def test_a_checksum_over_a_password_that_is_looked_up_is_explained(site: Site) -> None:
+    password = "dig `data` `password` (randAlphaNum 24 | b64enc) (lookup `v1` `Secret` .Release.Namespace `login`)"
+    login, workload = secret("login") | {"data": {"password": "{{ " + password + " }}"}}, web(VARIABLES)
+    workload["spec"]["template"]["metadata"]["annotations"] = {"checksum/login": "{{ " + password + " | sha256sum }}"}
+    site.install({"templates/login.yaml": json.dumps(login), "templates/web.yaml": json.dumps(workload)})
+    assert site.adopt_release().warnings[-1].endswith("ignore: /spec/template/metadata/annotations/checksum~1login")
 
 
 def test_labelled_objects_that_are_secret_or_taken_are_left_out_and_named(site: Site) -> None:

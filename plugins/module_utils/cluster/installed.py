@@ -31,7 +31,14 @@ def read_release(client: Client, namespace: str, name: str) -> tuple[HelmRelease
         if revisions:
             taken, doubt = running_revision({number: one["labels"]["status"] for number, one in revisions.items()})
             release = HelmRelease.from_record(client.get(f"{path}/{revisions[taken]['name']}").body)
-            return release, ReleaseStorage(namespace, name, resource), [doubt] if doubt else []
+            warnings = [doubt] if doubt else []
+            # Flux keeps records apart from their objects; but whoever may write here can also name any other release.
+            if (release.namespace, release.name) != (namespace, name):
+                warnings.append(
+                    f"the record of {namespace}/{name} is about the release {release.namespace}/{release.name}, and so "
+                    "is the definition: make sure that you mean that one"
+                )
+            return release, ReleaseStorage(namespace, name, resource), warnings
     raise AdoptionError(
         f"namespace {namespace} has no Helm release {name} (it has {listed(sorted(others), 10) or 'none'})",
         hint="see helm list --all-namespaces; Argo CD makes no releases, choose its objects with addon_adopt_selector",

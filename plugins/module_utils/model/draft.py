@@ -12,9 +12,10 @@ from .definition import parse_definition
 from .errors import AdoptionError
 from .helm_release import HelmRelease
 from .holders import helm_release_of
+from .hooks import hook_events
 from .live_manifests import is_derived, manifest_of, set_by_other_programs, why_left_out
 from .objects import Manifest, key_of
-from .suspected_secrets import SuspectedSecrets, without_places
+from .suspected_secrets import SuspectedSecrets, stands_in, without_places
 from .wording import dotted, listed, printable
 from .yaml_documents import dump_yaml
 
@@ -47,12 +48,14 @@ class Draft:
     """``files`` are texts by path, the definition last; ``private`` names those with secrets.
 
     ``expected`` are the objects that it has to render, ``secrets`` the values that nothing may show.
+    ``omitted_from_hooks`` are those of them that were left out although hooks of the release have them, by place.
     """
 
     files: dict[str, str] = field(default_factory=dict, repr=False)
     private: set[str] = field(default_factory=set)
     expected: list[Manifest] = field(default_factory=list, repr=False)
     secrets: list[str] = field(default_factory=list, repr=False)
+    omitted_from_hooks: dict[str, str] = field(default_factory=dict, repr=False)
     warnings: list[str] = field(default_factory=list)
 
 
@@ -72,6 +75,10 @@ def draft_of_release(release: HelmRelease, options: DraftOptions) -> Draft:
         draft.private.add(file)
     elif values := without_places(release.values, found):
         fields["values"] = values
+    if options.secrets == "omit":
+        # An add-on that was taken over is not installed again, and nothing depends on a test.
+        later = [hook for hook in release.hooks if hook_events(hook) - {"pre-install", "post-install", "test"}]
+        draft.omitted_from_hooks = {dotted(place): text for place, text in found.items() if stands_in(text, later)}
     _define(draft, options, f"the Helm release {release.name}, chart {release.chart} {release.version}", fields)
     return draft
 

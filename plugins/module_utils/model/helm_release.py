@@ -18,6 +18,7 @@ from .errors import AddonError, AdoptionError
 from .helm_output import read_helm_output
 from .normalise import flatten
 from .objects import Manifest
+from .shapes import mapping_of
 
 _LARGEST = 64 * 2**20
 
@@ -28,7 +29,6 @@ class HelmRelease:
 
     name: str
     namespace: str
-    revision: int
     chart: str
     version: str
     values: dict[str, Any] = field(repr=False)
@@ -47,7 +47,6 @@ class HelmRelease:
             return cls(
                 name=release["name"],
                 namespace=release["namespace"],
-                revision=int(release["version"]),
                 chart=chart["name"],
                 version=chart["version"],
                 values=dict(release.get("config") or {}),
@@ -82,4 +81,10 @@ def running_revision(statuses: dict[int, str]) -> tuple[int, str]:
 
 
 def _objects(text: str) -> list[Manifest]:
-    return [item.manifest for item in flatten(read_helm_output(text, "release")[0])]
+    """:raises TypeError: name or namespace of one is no text."""
+    manifests = [item.manifest for item in flatten(read_helm_output(text, "release")[0])]
+    for manifest in manifests:
+        metadata = manifest["metadata"] = mapping_of(manifest.get("metadata"))
+        if not all(isinstance(metadata.get(part) or "", str) for part in ("name", "namespace")):
+            raise TypeError
+    return manifests

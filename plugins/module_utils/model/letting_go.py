@@ -1,10 +1,12 @@
 """How the tools that have some objects let go of them without deleting them, told by the marks on those objects.
 
-People paste these commands, and whoever may write an object chooses its marks: every name is quoted for the shell.
+People paste these commands, and whoever may write an object chooses its marks: what is no name gets into no command.
+Quoting it would not do, since a long line is cut where it is shown, and loses its closing quote.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from shlex import quote
@@ -15,6 +17,7 @@ from .predecessors import absorbable
 from .shapes import mapping_of
 
 _FLUX_KINDS = {"kustomize": "Kustomization", "helm": "HelmRelease"}
+_NAME = re.compile(r"[a-z0-9][-a-z0-9.]{0,252}")
 _PARENT = "If something else applies it from git, suspend that first and take it out of there"
 
 
@@ -52,12 +55,14 @@ def letting_go(objects: Iterable[Manifest], storage: ReleaseStorage | None = Non
 
 
 def _of_helm(storage: ReleaseStorage) -> LettingGo:
-    selector = quote(f"owner=helm,name={storage.release}")
+    if not _are_names(storage.namespace, storage.release):
+        return _unnamed("Helm")
+    selector = f"owner=helm,name={storage.release}"
     return LettingGo(
         f"Helm release {storage.namespace}/{storage.release}",
         "after",
         "Delete its records. Never run helm uninstall, which runs delete hooks and deletes objects",
-        (f"kubectl delete {storage.resource} --namespace {quote(storage.namespace)} --selector {selector}",),
+        (f"kubectl delete {storage.resource} --namespace {storage.namespace} --selector {selector}",),
     )
 
 
@@ -67,6 +72,9 @@ def _of_flux(live: Manifest) -> Iterator[LettingGo]:
         group = f"{controller}.toolkit.fluxcd.io"
         if name := labels.get(f"{group}/name"):
             namespace = labels.get(f"{group}/namespace", "flux-system")
+            if not _are_names(namespace, name):
+                yield _unnamed("Flux")
+                continue
             target = _target(f"{kind.lower()}s.{group}", namespace, name)
             yield LettingGo(
                 f"Flux {kind} {namespace}/{name}",
@@ -85,7 +93,11 @@ def _of_argo(live: Manifest) -> Iterator[LettingGo]:
     if application:
         # Only an Application outside of Argo CD's own namespace is named with its namespace.
         namespace, _, name = application.rpartition("_")
-        target = _target("applications.argoproj.io", namespace or "argocd", name)
+        namespace = namespace or "argocd"
+        if not _are_names(namespace, name):
+            yield _unnamed("Argo CD")
+            return
+        target = _target("applications.argoproj.io", namespace, name)
         yield LettingGo(
             f"Argo CD Application {application}",
             "before",
@@ -100,11 +112,20 @@ def _of_others(live: Manifest) -> Iterator[LettingGo]:
             advice = "Stop what applies the old files. Never run kubectl delete -f or kubectl apply --prune with them"
             yield LettingGo("kubectl", "before", advice)
         elif entry.manager != "helm":
-            yield LettingGo(entry.manager, "before", "Stop it, and have it forget the objects without deleting them")
+            yield _unnamed(entry.manager)
+
+
+def _unnamed(tool: str) -> LettingGo:
+    """For a tool of which it is not known what it keeps the objects in."""
+    return LettingGo(tool, "before", "Stop it, and have it forget the objects without deleting them")
+
+
+def _are_names(*texts: str) -> bool:
+    return all(map(_NAME.fullmatch, texts))
 
 
 def _target(resource: str, namespace: str, name: str) -> str:
-    return f"{quote(f'{resource}/{name}')} --namespace {quote(namespace)}"
+    return f"{resource}/{name} --namespace {namespace}"
 
 
 def _patch(target: str, patch: str) -> str:

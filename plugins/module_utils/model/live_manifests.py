@@ -33,14 +33,17 @@ def is_derived(live: Manifest) -> bool:
 def why_left_out(live: Manifest, addon: str) -> str:
     """Why an object does not belong into the source of this add-on, empty when it does."""
     metadata = live["metadata"]
-    owner = mapping_of(metadata.get("labels")).get(OWNER_LABEL, addon)
+    labels = mapping_of(metadata.get("labels"))
+    owner = labels.get(OWNER_LABEL, addon)
     if owner != addon:
         return f"belongs to add-on {owner}"
     if metadata.get("deletionTimestamp"):
         return "is being deleted"
     if HOOK_ANNOTATION in mapping_of(metadata.get("annotations")):
         return "is left over from a Helm hook"
-    return "is Helm's record of a release" if live.get("type") == "helm.sh/release.v1" else ""
+    # As a ConfigMap, too, it has all values and Secrets of the release, compressed, where no search finds them.
+    of_helm = labels.get("owner") == "helm" and "release" in mapping_of(live.get("data"))
+    return "is Helm's record of a release" if of_helm else ""
 
 
 def manifest_of(live: Manifest) -> Manifest:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
-from .known_secrets import NAMED_SECRET
+from .known_secrets import NAMED_SECRET, KnownSecrets, Secret
 from .masking import Mask, Placeholders
 from .objects import Manifest
 
@@ -57,6 +57,12 @@ class SuspectedSecrets:
     def _within_secret(self, text: str) -> bool:
         counts = len(text) >= _SHORTEST_PART and text not in self._known.names
         return counts and any(text in content for content in self._contents)
+
+
+def stands_in(secret: str, manifests: list[Manifest]) -> bool:
+    """Whether one of the objects has this value, in any of the forms in which programs write it."""
+    known = KnownSecrets([Secret(secret.encode())], (), lambda _content: "")
+    return any(known.replaced(text) != text for _place, _key, text in _scalars(manifests, (), ""))
 
 
 def without_places(value: Any, places: Collection[Place], here: Place = ()) -> Any:

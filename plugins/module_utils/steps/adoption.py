@@ -13,6 +13,7 @@ from urllib.parse import quote
 from ..cluster.access import resolve
 from ..cluster.client import Client
 from ..cluster.installed import read_labelled, read_release
+from ..model.bundle import Bundle
 from ..model.draft import Draft, DraftOptions, draft_of_objects, draft_of_release
 from ..model.errors import AdoptionError, RepositoryError
 from ..model.known_secrets import KnownSecrets, Secret
@@ -20,6 +21,7 @@ from ..model.letting_go import LettingGo, ReleaseStorage, letting_go
 from ..model.objects import key_of
 from ..model.plan import Plan, PlanItem
 from ..model.run_directory import private_folder
+from ..model.suspected_secrets import stands_in
 from ..model.wording import listed
 from ..repository.git import Checkout
 from ..repository.new_files import missing_files, trial_commit, write_new_files
@@ -29,6 +31,8 @@ from .plan import plan
 from .queue import queue
 from .render import render
 from .session import Progress, Session
+
+_POD_ANNOTATIONS = "/spec/template/metadata/annotations/"
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +76,14 @@ def adopt(run: DefinitionsRequest, target: Target, options: DraftOptions) -> Ado
         raise AdoptionError("has no committed Chart.yaml", subject=options.chart_path, hint=hint)
     with private_folder() as folder:
         run.progress(f"{options.name}: reading what runs")
-        draft, storage = _draft(run, target, options, folder)
+        try:
+            draft, storage = _draft(run, target, options, folder)
+        except (RecursionError, UnicodeEncodeError):
+            raise AdoptionError(
+                "has a value that is nested too deeply, or is no text",
+                subject=target.release or target.selector,
+                hint="write its definition by hand",
+            ) from None
         missing = missing_files(root, draft.files)
         if target.selector:
             _refuse_used_folder(root, draft, options)
@@ -136,21 +147,22 @@ def _prove(session: Session, name: str, draft: Draft, storage: ReleaseStorage | 
     made = session.directory.plan(name)
     assert made is not None
     differing = [item for item in made.items if item.doubtful or item.action not in ("adopt", "unchanged")]
-    _hide(session, differing, draft.secrets)
+    _hide(session, made, draft.secrets)
     faults = [": ".join(filter(None, [item.header, item.reason])) for item in differing]
-    faults += _not_rendered(session, made, draft)
+    faults += [*_not_rendered(session, made, draft), *_lost_by_hooks(bundle, draft)]
     if made.gate and not faults:
         faults.append(made.gate_reason)
     there = [item for item in made.items if item.uid and not item.generated]
     live = filter(None, session.each(lambda item: session.live(item.key, item.version), there))
-    return Proof(made.counts(), faults, differing, letting_go(live, storage), bundle.warnings)
+    warnings = [*bundle.warnings, *_about_checksums(bundle, differing)]
+    return Proof(made.counts(), faults, differing, letting_go(live, storage), warnings)
 
 
 def _not_rendered(session: Session, made: Plan, draft: Draft) -> list[str]:
     """What the old tool has and the add-on would not: it would go on running, and be nobody's."""
     namespace = session.directory.definition(made.name).definition.namespace
     rendered = {item.key for item in made.items}
-    keys = (key_of(one) for one in draft.expected if one.get("metadata", {}).get("name"))
+    keys = (key_of(one) for one in draft.expected if one["metadata"].get("name"))
     # Charts leave out the namespace, and write one for kinds that have none.
     return [
         f"{key} (installed, and not rendered)"
@@ -159,8 +171,39 @@ def _not_rendered(session: Session, made: Plan, draft: Draft) -> list[str]:
     ]
 
 
-def _hide(session: Session, items: list[PlanItem], secrets: list[str]) -> None:
+def _lost_by_hooks(bundle: Bundle, draft: Draft) -> list[str]:
+    """No hook runs at a take-over, so no plan shows that the first upgrade would run one with another password."""
+    hooks = [hook.manifest for hook in bundle.hooks]
+    return [
+        f"value {place} (left out, and hooks would run without it)"
+        for place, text in draft.omitted_from_hooks.items()
+        if not stands_in(text, hooks)
+    ]
+
+
+def _about_checksums(bundle: Bundle, differing: list[PlanItem]) -> list[str]:
+    """The most usual difference of a release that was never upgraded, and one that no values correct."""
+    pointers = {
+        step["path"]
+        for item in differing
+        for step in item.patch
+        if step["op"] == "replace" and step["path"].startswith(_POD_ANNOTATIONS) and "checksum" in step["path"]
+    }
+    if not (bundle.connected and pointers):
+        return []
+    return [
+        "a checksum over a password that the chart made up and now looks up differs once, also at the next helm "
+        "upgrade. If that is all, allowAdoptChanges: true restarts the pods once; to put that off, list under ignore: "
+        f"{listed(sorted(pointers), 5)}"
+    ]
+
+
+def _hide(session: Session, made: Plan, secrets: list[str]) -> None:
     """A plan hides what Secrets hold; a password that was left out of the values may stand in a Deployment alone."""
-    known = KnownSecrets((Secret(text.encode()) for text in secrets), (), session.placeholders.of)
-    for item in items:
+    # These texts are YAML already, which doubles apostrophes and indents lines.
+    forms = {form for text in secrets for form in (text, text.replace("'", "''"), *text.splitlines())}
+    known = KnownSecrets((Secret(form.encode()) for form in forms), (), session.placeholders.of)
+    made.gate_reason = known.replaced(made.gate_reason)
+    for item in made.items:
+        item.warnings = [known.replaced(text) for text in item.warnings]
         item.before, item.after, item.reason = map(known.replaced, (item.before, item.after, item.reason))

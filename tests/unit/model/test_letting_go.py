@@ -31,7 +31,10 @@ def released(target: str, patch: str) -> list[str]:
         (INSTANCE, []),
         (INSTANCE | BY_ARGO, released("applications.argoproj.io/web --namespace argocd", FINALIZERS)),
         (tracked("team_web"), released("applications.argoproj.io/web --namespace team", FINALIZERS)),
-        (tracked("--all; id"), released("'applications.argoproj.io/--all; id' --namespace argocd", FINALIZERS)),
+        (tracked("--all; id"), []),
+        (tracked("a" * 2000), []),
+        (tracked("$(id)_web"), []),
+        ({"namespace": "a", "annotations": {"meta.helm.sh/release-name": "web; id"}}, []),
         (flux("kustomize"), released("kustomizations.kustomize.toolkit.fluxcd.io/web --namespace x", SUSPEND)),
         (
             flux("helm") | {"namespace": "a", "annotations": {"meta.helm.sh/release-name": "web"}},
