@@ -454,3 +454,16 @@ def test_no_hook_runs_before_the_first_change_and_the_charts_kinds_are_taken_alo
     site.redefine(values={"level": "debug"})
     site.sync()
     assert site.get("configmap", "hook")["data"] == {"upgrade": "true"}
+
+
+def test_a_change_is_an_upgrade_also_when_the_take_over_did_not_get_to_its_end(site: Site) -> None:
+    hook = config_map("hook", annotations={"helm.sh/hook": "pre-upgrade"})
+    site.install({**SETTINGS, "templates/hook.yaml": json.dumps(hook)}, {"level": "info"})
+    site.adopt_release()
+    site.stage.repository.commit()
+    site.stage.engine.run_until_applied(site.name)
+    assert not site.stage.kubectl.find("configmap", "hook", site.name)
+
+    site.redefine(values={"level": "debug"})
+    site.sync()
+    assert site.stage.kubectl.find("configmap", "hook", site.name)

@@ -51,7 +51,7 @@ def _is_taken_over(session: Session, bundle: Bundle) -> bool:
     """A namespace, a kind, a volume, and what is asked for by name may be there before an installation, too."""
     record = session.record(bundle.name)
     if not record.fresh:
-        return record.operation is not None and record.operation.kind == "adopt"
+        return record.operation is not None and record.operation.kind in ("adopt", "upgrade")
     return session.directory.definition(bundle.name).definition.adopt and any(
         _live(session, item.key, item.version)
         for item in bundle.objects

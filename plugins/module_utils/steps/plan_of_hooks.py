@@ -28,6 +28,10 @@ def operation_of(record: Record, bundle: Bundle, items: list[PlanItem]) -> Opera
     begun = record.operation
     kind = begun.kind if begun and begun.kind != "delete" else ""
     if not record.applied_before:
+        # A take-over that did not end, say of what never got ready, and now a new version of what was taken over.
+        altered = any(item.owner == bundle.name and item.action in ("update", "replace") for item in items)
+        if begun and kind == "adopt" and altered and not begun.is_about(bundle):
+            return "upgrade"
         return kind or ("adopt" if _runs_already(record, items) else "install")
     if not record.has_applied(bundle):
         return "upgrade"
