@@ -247,6 +247,8 @@ def _uninstall(session: Session, name: str, progress: Progress) -> None:
         end(session, name, "Blocked", made.gate_reason)
         return
     run_hooks(session, name, "pre-delete", progress)
+    if made.hooks.event("pre"):
+        plan(session, name, progress)
     prune(session, name, progress)
     run_hooks(session, name, "post-delete", progress)
     drop(session, name)

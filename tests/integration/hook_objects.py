@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
+import pytest
+
+from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.hook_watch import Ending, HookWatch
 from tests.integration.audit import Requests
 from tests.integration.objects import Object, job
 
@@ -34,6 +38,10 @@ def work(name: str, outcome: str = "", *, pod: dict[str, Any] | None = None, **s
     return made
 
 
+def failing_hook(name: str, event: str) -> Object:
+    return hook(work(name, "fail"), event)
+
+
 def bare_pod(name: str, outcome: str = "", **spec: Any) -> Object:
     """The same without a Job, which takes a second less."""
     template = work(name, outcome, pod=spec)["spec"]["template"]
@@ -42,6 +50,18 @@ def bare_pod(name: str, outcome: str = "", **spec: Any) -> Object:
 
 def account(name: str) -> Object:
     return {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}}
+
+
+def at_work(monkeypatch: pytest.MonkeyPatch, deed: Callable[[], object]) -> None:
+    """Have this happen while the next Job or Pod of a hook runs: pods of the local cluster run no programs."""
+
+    def wait(watch: HookWatch) -> Ending:
+        monkeypatch.setattr(HookWatch, "wait", usual)
+        deed()
+        return usual(watch)
+
+    usual = HookWatch.wait
+    monkeypatch.setattr(HookWatch, "wait", wait)
 
 
 def deeds(requests: Requests, place: str) -> list[str]:

@@ -4,26 +4,24 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from dataclasses import replace
 from itertools import count
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client, delete_options
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.expectation import outline
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps import sync_requests
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps.hooks import run_hooks
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps import convergence, sync_requests
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.records import list_records
 from local_cluster import Cluster
 from tests.integration.audit import Audit
 from tests.integration.engine import AddonRun
+from tests.integration.hook_objects import at_work, failing_hook
 from tests.integration.kubectl import Kubectl, Object
 from tests.integration.objects import config_map, custom, custom_kind, deployment, job, service
 from tests.integration.reviews import Reviewed
 from tests.integration.scene import Scene
-from tests.integration.stage import all_synced, carried
+from tests.integration.stage import carried
 
 APPROVED = "rendimiento.ai/approved-digest"
 OLD, STEADY = config_map("old"), config_map("steady")
@@ -64,13 +62,6 @@ def held(run: AddonRun, phase: str = "Error") -> str:
 
 def hook(event: str, version: str) -> Object:
     return config_map(event, data={"version": version}, annotations={"helm.sh/hook": event})
-
-
-def failing_hook(event: str) -> Object:
-    made = job("check", annotations={"helm.sh/hook": event})
-    made["spec"]["backoffLimit"] = 0
-    made["spec"]["template"]["metadata"] = {"labels": {"test.io/outcome": "fail"}}
-    return made
 
 
 def leave_git(app: Reviewed) -> str:
@@ -230,12 +221,7 @@ def test_hooks_are_part_of_what_is_reviewed(upgrade: Reviewed) -> None:
 
 
 def test_what_an_approved_hook_takes_away_is_restored(upgrade: Reviewed, monkeypatch: pytest.MonkeyPatch) -> None:
-    def with_their_work(*arguments: Any) -> None:
-        """Pods of the local cluster run no programs."""
-        run_hooks(*arguments)
-        upgrade.kubectl.run("delete", "configmap", "steady", "-n", upgrade.name)
-
-    monkeypatch.setattr("tests.integration.engine.run_hooks", with_their_work)
+    at_work(monkeypatch, lambda: upgrade.kubectl.run("delete", "configmap", "steady", "-n", upgrade.name))
     upgrade.commit("2", STEADY, job("clear", annotations={"helm.sh/hook": "pre-upgrade"}))
 
     run = upgrade.sync(upgrade.review())
@@ -245,7 +231,7 @@ def test_what_an_approved_hook_takes_away_is_restored(upgrade: Reviewed, monkeyp
 
 
 def test_a_failed_hook_is_tried_again_under_the_same_approval(manual: Reviewed) -> None:
-    manual.commit("2", hook("pre-upgrade", "2"), failing_hook("post-upgrade"), manualSync=True)
+    manual.commit("2", hook("pre-upgrade", "2"), failing_hook("check", "post-upgrade"), manualSync=True)
     plan = manual.review()
     manual.request(plan["addons"][manual.name]["digest"])
 
@@ -280,13 +266,25 @@ def test_an_uninstall_needs_a_review_of_its_own(upgrade: Reviewed) -> None:
 
 
 def test_an_uninstall_that_stopped_between_its_hooks_goes_on_under_its_review(app: Reviewed) -> None:
-    app.commit("1", job("backup", annotations={"helm.sh/hook": "pre-delete"}), failing_hook("pre-delete"))
+    app.commit("1", job("backup", annotations={"helm.sh/hook": "pre-delete"}), failing_hook("check", "pre-delete"))
     synced(app.sync())
     app.kubectl.annotate(app.name, uninstall=leave_git(app))
     plan = app.review()
 
     assert ran(app.sync(plan)) == ["backup Succeeded", "check Failed"]
     assert ran(app.sync(plan)) == ["check Failed"]
+
+
+def test_an_uninstall_that_left_only_its_record_ends_under_its_review(
+    upgrade: Reviewed, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    upgrade.kubectl.annotate(upgrade.name, uninstall=leave_git(upgrade))
+    plan = upgrade.review()
+    with monkeypatch.context() as patched:
+        patched.setattr(convergence, "delete_options", lambda uid, _version: delete_options(uid, "1"))
+        assert not upgrade.sync(plan).outcome.dropped
+    assert upgrade.status["uninstall"] == "done"
+    assert upgrade.sync(plan).outcome.dropped
 
 
 # Sync requests
@@ -354,16 +352,13 @@ def test_requests_count_from_the_start_when_a_definition_returns(manual: Reviewe
     assert (manual.version, len(manual.status["history"])) == ("3", 3)
 
 
-def test_a_request_that_comes_during_a_sync_is_for_the_next_one(app: Reviewed) -> None:
-    app.commit("1", manualSync=True)
+def test_a_request_that_comes_during_a_sync_is_for_the_next_one(app: Reviewed, monkeypatch: pytest.MonkeyPatch) -> None:
+    app.commit("1", job("migrate", annotations={"helm.sh/hook": "pre-install"}), manualSync=True)
     app.sync()
     app.request()
+    at_work(monkeypatch, lambda: app.request("a" * 32))
 
-    def ask_again(_line: str) -> None:
-        """The first line of progress comes after the gates, and before the first write."""
-        app.request("a" * 32)
-
-    all_synced(replace(app.engine(), progress=ask_again).run(check=False))
+    synced(app.sync())
 
     record = app.kubectl.record(app.name)
     assert (record["spec"]["syncRequest"], record["status"]["appliedSyncRequest"]) == (2, 1)

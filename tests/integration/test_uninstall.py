@@ -14,9 +14,11 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.expectation import read_expectation
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan_document_schema import PLAN_DOCUMENT_SCHEMA
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps import apply
 from local_cluster import Cluster
 from tests.integration.audit import Audit, Requests
 from tests.integration.child_run import ChildRuns, Deadly
+from tests.integration.hook_objects import at_work, failing_hook
 from tests.integration.identities import account, grant, rule
 from tests.integration.kubectl import Kubectl, Object, wait_until
 from tests.integration.objects import config_map, custom, custom_kind, deployment, job, secret, volume, volume_claim
@@ -26,6 +28,7 @@ from tests.integration.story import Story
 
 STATE = "rendimiento-system"
 FINALIZER = "example.com/cleanup"
+PASSWORD = "swordfish-of-a-deleted-secret"
 
 
 @pytest.fixture
@@ -44,10 +47,9 @@ def hook(name: str, event: str) -> Object:
     return config_map(name, annotations={"helm.sh/hook": event})
 
 
-def failing_hook(name: str, event: str) -> Object:
-    made = job(name, annotations={"helm.sh/hook": event})
-    made["spec"]["backoffLimit"] = 0
-    made["spec"]["template"]["metadata"] = {"labels": {"test.io/outcome": "fail"}}
+def farewell() -> Object:
+    made = failing_hook("farewell", "post-delete")
+    made["spec"]["template"]["spec"]["containers"][0]["args"] = [f"--login={PASSWORD}"]
     return made
 
 
@@ -140,7 +142,9 @@ def test_an_operator_is_rehearsed_uninstalled_and_installed_again(
     assert kubectl.get("pvc", "data", name)["metadata"]["uid"] == claim
     assert kubectl.find(databases, "orders", name)
     assert set(stage.inventory(name).values()) == {"applied"}
-    assert [one["outcome"] for one in kubectl.record(name)["status"]["history"]] == ["Synced", "Uninstalled", "Synced"]
+    history = kubectl.record(name)["status"]["history"]
+    assert [one["outcome"] for one in history] == ["Synced", "Uninstalled", "Synced"]
+    assert history[1]["changes"] == {"prune": 3, "hook": 2}
 
 
 def test_a_file_that_was_deleted_by_accident_returns_without_a_hook_or_a_change(
@@ -196,6 +200,48 @@ def test_a_mark_that_is_taken_back_during_the_run_deletes_nothing(stage: Stage, 
     assert runs_on(stage, name)
 
 
+def test_an_old_branch_does_not_revive_a_mark_that_is_out_of_date(stage: Stage, name: str) -> None:
+    installed(stage, name)
+    repository = stage.repository
+    stage.uninstall(name)
+    abandoned = repository.commit()
+    repository.git("reset", "--hard", "HEAD^")
+    repository.define(name, createNamespace=True, title="stays after all")
+    all_synced(stage.sync())
+    assert "no commit between" in replace(stage.engine, revision=abandoned).run(check=False)[name].failure
+    assert runs_on(stage, name)
+
+
+@pytest.mark.parametrize("brake", [{"uninstall": None}, {"paused": "true"}], ids=["unmarked", "paused"])
+def test_it_can_be_stopped_while_a_pre_delete_hook_runs(
+    stage: Stage, name: str, monkeypatch: pytest.MonkeyPatch, brake: dict[str, str | None]
+) -> None:
+    installed(stage, name, job("backup", annotations={"helm.sh/hook": "pre-delete"}))
+    stage.uninstall(name)
+    at_work(monkeypatch, lambda: stage.kubectl.annotate(name, **brake))
+    assert "is not uninstalled" in stage.sync()[name].failure
+    assert runs_on(stage, name)
+
+
+def test_a_pre_delete_hook_may_delete_and_change_objects_and_kinds(
+    stage: Stage, name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def uninstaller() -> None:
+        stage.kubectl.run("delete", "crd", f"settings.{group}")
+        wait_until(lambda: group not in stage.kubectl.run("api-versions"), "its kind is not served any more")
+        stage.kubectl.run("annotate", "configmap", "dear", "helm.sh/resource-policy=keep", f"--namespace={name}")
+
+    group = f"{name}.example.com"
+    objects = [custom_kind(group, "Setting"), custom(group, "Setting", "one", size=1), config_map("dear")]
+    installed(stage, name, *objects, job("uninstaller", annotations={"helm.sh/hook": "pre-delete"}))
+    stage.uninstall(name)
+    reviewed = read_expectation(None, carried(stage.preview()[name]).digest)
+    at_work(monkeypatch, uninstaller)
+    run = replace(stage.engine, expectation=reviewed).run(check=False)[name]
+    assert run.outcome.message.startswith("uninstalled: 1 object deleted, 2 kept")
+    assert list(kept(run)) == [f"ConfigMap {name}/dear", f"Namespace {name}"]
+
+
 def test_a_failed_pre_delete_hook_stops_it_and_a_returning_file_calls_it_off(
     stage: Stage, name: str, audit: Audit
 ) -> None:
@@ -203,6 +249,8 @@ def test_a_failed_pre_delete_hook_stops_it_and_a_returning_file_calls_it_off(
     stage.uninstall(name)
     assert f"Job {name}/guard" in stage.sync()[name].failure
     assert (stage.kubectl.phase(name), runs_on(stage, name)) == ("Error", True)
+    # This was meant for that uninstall, and not for the next.
+    stage.kubectl.merge("radd", name, {"spec": {"skipHooks": True}})
     stage.repository.git("revert", "--no-edit", "HEAD")
     mark = audit.mark()
     all_synced(stage.sync())
@@ -317,6 +365,25 @@ def test_a_finalizer_that_hangs_keeps_the_operator_and_the_next_run_goes_on(
     assert done(audit.since(mark)) == ["delete operator", "create after"]
 
 
+def test_nothing_is_deleted_until_an_api_service_is_gone(
+    stage: Stage, name: str, audit: Audit, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # It has no server, so that it holds up no other test. The sync would wait a minute for its kinds.
+    monkeypatch.setattr(apply, "_SERVED_WITHIN_SECONDS", 0.0)
+    api = f"v1.{name}.example.com"
+    spec = {"group": f"{name}.example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1}
+    kind = {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService"}
+    installed(stage, name, {**kind, "metadata": {"name": api, "finalizers": [FINALIZER]}, "spec": spec})
+    stage.kubectl.merge("radd", name, {"spec": {"wait": 1}})
+    stage.uninstall(name)
+    mark = audit.mark()
+    stage.sync()
+    deleted = done(audit.since(mark))
+    stage.kubectl.merge("apiservice", api, {"metadata": {"finalizers": None}})
+    assert deleted == [f"delete {api}"]
+    assert pruned(stage.sync()[name]) == [f"ConfigMap {name}/app"]
+
+
 def test_what_moves_to_another_addon_or_has_a_keep_policy_stays(stage: Stage, name: str) -> None:
     installed(stage, name, config_map("moves"), config_map("dear", annotations={"helm.sh/resource-policy": "keep"}))
     uid, heir = stage.kubectl.get("configmap", "moves", name)["metadata"]["uid"], f"{name}-heir"
@@ -344,16 +411,33 @@ def test_the_review_of_a_removal_does_not_cover_an_uninstall(stage: Stage, name:
 
 
 def test_a_failed_post_delete_hook_keeps_the_record_and_tells_no_deleted_secret(stage: Stage, name: str) -> None:
-    password, farewell = "swordfish-of-a-deleted-secret", failing_hook("farewell", "post-delete")
-    farewell["spec"]["template"]["spec"]["containers"][0]["args"] = [f"--login={password}"]
-    installed(stage, name, secret("login", data={"password": password}), farewell)
+    installed(stage, name, secret("login", data={"password": PASSWORD}), farewell())
     stage.uninstall(name)
     assert f"post-delete hook Job {name}/farewell" in stage.sync()[name].failure
     assert stage.inventory(name) == {f"Namespace {name}": "retained"}
     [again] = carried(stage.preview()[name]).hooks.due
-    assert ("--login=" in again.after, password in again.after) == (True, False)
+    assert ("--login=" in again.after, PASSWORD in again.after) == (True, False)
     stage.kubectl.merge("radd", name, {"spec": {"skipHooks": True}})
     assert stage.sync()[name].outcome.dropped
+
+
+def test_nothing_is_told_of_a_hook_when_a_secret_was_too_large_to_be_saved(stage: Stage, name: str) -> None:
+    installed(stage, name, secret("login", data={"password": PASSWORD, "bulk": "x" * 510_000}), farewell())
+    stage.uninstall(name)
+    run = stage.sync()[name]
+    assert PASSWORD not in repr(carried(run).hooks)
+    [line] = run.outcome.hooks[0].log
+    assert f"its log is not shown: Secret {name}/login" in line
+
+
+def test_a_hook_of_the_version_before_tells_no_secret_of_that_version(stage: Stage, name: str) -> None:
+    installed(stage, name, secret("login", data={"password": PASSWORD}), farewell())
+    stage.addon(name, config_map("app"))
+    stage.repository.commit()
+    stage.engine.run_until_applied(name)
+    stage.uninstall(name)
+    [earlier] = carried(stage.preview()[name]).hooks.due
+    assert ("--login=" in earlier.after, PASSWORD in earlier.after) == (True, False)
 
 
 def test_a_missing_right_is_found_before_the_first_hook(stage: Stage, name: str, audit: Audit) -> None:

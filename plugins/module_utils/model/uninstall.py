@@ -21,12 +21,19 @@ class Footprint:
     """What a version of an add-on put into the cluster.
 
     ``hooks`` are those of all events: they tell where to look for what hooks left. ``confidential`` are objects with
-    secret values, which the log of a delete hook may repeat when the objects themselves are gone.
+    secret values, which the log of a delete hook may repeat when the objects themselves are gone. ``unsaved`` are
+    those for which there was no room: then nothing is shown of what a hook holds or says.
     """
 
     objects: list[InstalledObject] = field(default_factory=list)
     hooks: list[ObjectKey] = field(default_factory=list)
     confidential: list[Manifest] = field(default_factory=list)
+    unsaved: list[ObjectKey] = field(default_factory=list)
+
+    @property
+    def unmaskable(self) -> str:
+        """Why not all secret values are known, empty when they are."""
+        return f"{self.unsaved[0]} was too large to be saved for masking" if self.unsaved else ""
 
 
 @dataclass(slots=True)

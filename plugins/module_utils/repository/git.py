@@ -119,12 +119,16 @@ class Checkout:
         """Id of the file at ``path`` when it was last removed after a commit; ``None`` when no history here says so."""
         if not COMMIT_ID.fullmatch(since):
             return None
-        span = f"{since}..{self.commit}" if self.has_commit(since) else self.commit
+        known = self.has_commit(since)
+        span = f"{since}..{self.commit}" if known else self.commit
         try:
             last = _text(self._git("rev-list", "-1", span, "--", f":(literal){self._full(path)}"))
+            forked_before = known and last and _text(self._git("rev-list", "-1", f"{last}..{since}"))
         except RepositoryError:
             return None
-        return self.object_id(f"{last}^", path) if last else None
+        blob = self.object_id(f"{last}^", path) if last else None
+        # Such a branch may have removed a version that was out of date by then.
+        return None if forked_before and blob != self.object_id(since, path) else blob
 
     def entries(self, path: str, *, recursive: bool, exact_names: bool = False) -> list[TreeEntry]:
         """What the commit has below a folder, sorted by path.

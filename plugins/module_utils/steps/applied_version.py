@@ -13,7 +13,8 @@ from ..cluster.client import ApiError
 from ..model.bundle import Bundle, BundleObject
 from ..model.hooks import hook_events
 from ..model.json_fields import decode, encode
-from ..model.objects import Manifest
+from ..model.masking import Mask
+from ..model.objects import Manifest, key_of
 from ..model.plan import Plan
 from ..model.record import Record
 from ..model.uninstall import Footprint, InstalledObject
@@ -78,9 +79,12 @@ def save_applied_version(session: Session, plan: Plan, bundle: Bundle) -> None:
     version.earlier_hooks = known.synced_hooks(record) if known else []
     has_hooks = bool(version.due_hooks(record))
     if known is None or known.digest != bundle.digest:
-        confidential = _confidential(session, plan, bundle) if has_hooks else []
         all_hooks = [hook.key for hook in [*bundle.hooks, *bundle.tests]]
-        version.footprint = Footprint(_installed(plan, bundle), all_hooks, confidential)
+        version.footprint = Footprint(_installed(plan, bundle), all_hooks)
+        if has_hooks:
+            sent = {item.key: item.body for item in plan.items}
+            bodies = [sent.get(item.key) or item.manifest for item in [*bundle.objects, *bundle.hooks]]
+            _add_secrets(session.mask(name), version, bodies, known.footprint if known else Footprint())
         secret = applied_secret(session, name)
         try:
             secret.write(encode(version))
@@ -116,14 +120,25 @@ def _installed(plan: Plan, bundle: Bundle) -> list[InstalledObject]:
     ]
 
 
-def _confidential(session: Session, plan: Plan, bundle: Bundle) -> list[Manifest]:
-    """The objects with secret values as they are sent, as far as there is room, the smallest first."""
-    sent = {item.key: item.body for item in plan.items}
-    bodies = [sent.get(item.key) or item.manifest for item in [*bundle.objects, *bundle.hooks]]
-    sized = [(len(json.dumps(body)), body) for body in filter(session.mask(plan.name).secrets_of, bodies)]
-    found, room = [], _CONFIDENTIAL_BYTES
-    for size, body in sorted(sized, key=lambda pair: pair[0]):
+def _add_secrets(mask: Mask, version: AppliedVersion, bodies: list[Manifest], before: Footprint) -> None:
+    """Put the objects with secret values into the footprint, as far as there is room, the smallest first.
+
+    :param before: of its secrets those stay that stand in a hook which may still run.
+    """
+    footprint, newer = version.footprint, {hook.key for hook in version.hooks}
+    wanted = list(filter(mask.secrets_of, bodies))
+    if earlier := [hook.manifest for hook in version.earlier_hooks if hook.key not in newer]:
+        wanted += [body for body in before.confidential if body not in wanted and _stands_in(mask, body, earlier)]
+        footprint.unsaved += before.unsaved[:1]
+    room = _CONFIDENTIAL_BYTES
+    for size, body in sorted(((len(json.dumps(body)), body) for body in wanted), key=lambda pair: pair[0]):
         room -= size
         if room >= 0:
-            found.append(body)
-    return found
+            footprint.confidential.append(body)
+        else:
+            footprint.unsaved.append(key_of(body))
+
+
+def _stands_in(mask: Mask, confidential: Manifest, hooks: list[Manifest]) -> bool:
+    knowing = mask.with_secrets_of([confidential])
+    return any(knowing.object(hook) != mask.object(hook) for hook in hooks)

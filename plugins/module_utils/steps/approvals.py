@@ -45,7 +45,7 @@ def expect(directory: RunDirectory, info: RunInfo, expectation: Expectation) -> 
 
 def seek_consent(session: Session, plan: Plan, *, manual: bool) -> Consent:
     """Judge a plan, and note in it the approval and the request that it is carried out under."""
-    plan.sync_request = session.record(plan.name).sync_request
+    plan.sync_request = _request_at_work(session, plan.name) or session.record(plan.name).sync_request
     plan.approval = None
     unreviewed = _unreviewed(session, plan)
     return Consent(unreviewed, _unrequested(session, plan) if manual and plan.acts else "")
@@ -87,7 +87,8 @@ def _unrequested(session: Session, plan: Plan) -> str:
         return f"changes wait until spec.syncRequest is raised: {ask}"
     # A request without a digest is for what its first sync finds, and not for whatever comes after that one failed.
     resumed = record.approval.request == plan.sync_request
-    digest = record.approved_digest or (record.approval.digest if resumed else "")
+    asked = "" if _request_at_work(session, plan.name) else record.approved_digest
+    digest = asked or (record.approval.digest if resumed else "")
     approval = _approval(session, plan, digest) if digest else plan.approval or approval_of(session.key, plan)
     if approval is None:
         return f"moved since a sync was requested for digest {digest}. Review it again, then: {ask}"
@@ -97,12 +98,18 @@ def _unrequested(session: Session, plan: Plan) -> str:
     return ""
 
 
+def _request_at_work(session: Session, name: str) -> int:
+    """The request under which this run has begun to write, 0 for none: one that comes later is for the next sync."""
+    return session.record(name).approval.request if session.directory.outcome(name).inventory_ahead else 0
+
+
 def _approval(session: Session, plan: Plan, digest: str) -> Approval | None:
     """What the plan with this digest allowed, if it is this plan or one that this one goes on from."""
     if digest == plan.digest:
         return approval_of(session.key, plan)
-    begun = session.record(plan.name).approval
-    if digest == begun.digest and (begun.source == plan.bundle_digest or not plan.acts):
+    record = session.record(plan.name)
+    begun, at_its_end = record.approval, record.uninstall_stage == "done" if plan.uninstall else not plan.acts
+    if digest == begun.digest and (begun.source == plan.bundle_digest or at_its_end):
         return begun
     return plan.first if plan.first and plan.first.digest == digest else None
 

@@ -41,16 +41,23 @@ def history_after(session: Session, outcome: Outcome, *, news: bool) -> list[Ent
         tells = outcome.phase == "Error" and news
     if not (tells or outcome.changed or last.get("run") == entry["run"]):
         return concluded(history)
-    changes = Counter([*(one.action for one in outcome.applied), *("prune" for _ in outcome.pruned)])
-    changes.update("hook" for run in outcome.hooks if run.outcome == "Succeeded")
     message = shortened(outcome.message.removeprefix(f"add-on {outcome.name}: "), _CHARACTERS)
-    details = {"changes": dict(changes), "message": message}
-    return with_entry(history, entry | {name: value for name, value in details.items() if value})
+    return with_entry(history, entry | _changes(outcome) | ({"message": message} if message else {}))
 
 
 def history_after_uninstall(session: Session, name: str) -> list[Entry]:
     """The history for the tombstone, and so for the record of a later installation."""
-    return with_entry(session.record(name).history, _entry(session, name) | {"outcome": "Uninstalled"})
+    record = session.record(name)
+    if record.history and record.history[0].get("outcome") == "Uninstalled":
+        return record.history
+    entry = _entry(session, name) | {"outcome": "Uninstalled"} | _changes(session.directory.outcome(name))
+    return with_entry(record.history, entry)
+
+
+def _changes(outcome: Outcome) -> Entry:
+    changes = Counter([*(one.action for one in outcome.applied), *("prune" for _ in outcome.pruned)])
+    changes.update("hook" for run in outcome.hooks if run.outcome == "Succeeded")
+    return {"changes": dict(changes)} if changes else {}
 
 
 def _entry(session: Session, name: str) -> Entry:

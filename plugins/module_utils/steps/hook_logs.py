@@ -19,12 +19,16 @@ _PODS = 2
 
 @dataclass
 class HookLogs:
-    """:param mask: learns the live Secrets that the pods are given: the source has other values for them, or none."""
+    """:param mask: learns the live Secrets that the pods are given: the source has other values for them, or none.
+
+    :param unmaskable: why the mask lacks values; then nothing is told of what containers say.
+    """
 
     client: Client
     mask: Mask
+    unmaskable: str = ""
     _pods: list[Manifest] = field(default_factory=list)
-    _readable: dict[str, bool] = field(default_factory=dict)
+    _learnt: set[str] = field(default_factory=set)
     _crashes: set[tuple[str, str, int]] = field(default_factory=set)
     _lines: dict[str, list[str]] = field(default_factory=dict)
 
@@ -40,7 +44,8 @@ class HookLogs:
                 self._read(pod)
 
     def hide(self, text: str) -> str:
-        return self.mask.text(text)
+        """For what a container says: its message at the end may be the end of its log."""
+        return "its message is not shown" if self.unmaskable else self.mask.text(text)
 
     def tail(self) -> list[str]:
         """``pod/container: line`` of all containers of the last pods, init containers first."""
@@ -50,8 +55,8 @@ class HookLogs:
 
     def _read(self, pod: Manifest) -> None:
         name, namespace = pod["metadata"]["name"], pod["metadata"]["namespace"]
-        if unread := [secret for secret, readable in self._readable.items() if not readable]:
-            self._lines[name] = [f"{name}: its log is not shown: Secret {unread[0]} can't be read to mask it"]
+        if self.unmaskable:
+            self._lines[name] = [f"{name}: its log is not shown: {self.unmaskable}"]
             return
         lines = []
         for container in _containers(pod):
@@ -63,16 +68,16 @@ class HookLogs:
 
     def _learn_secrets(self, pod: Manifest) -> None:
         for kind, name in references_of_pod(pod["spec"]):
-            if kind != ("", "Secret") or name in self._readable:
+            if kind != ("", "Secret") or name in self._learnt or self.unmaskable:
                 continue
             path = f"/api/v1/namespaces/{pod['metadata']['namespace']}/secrets/{quote(name, safe='')}"
             try:
                 secret = self.client.find(path)
             except ClusterError:
-                self._readable[name] = False
+                self.unmaskable = f"Secret {name} can't be read to mask it"
                 continue
             if secret:
-                self._readable[name] = True
+                self._learnt.add(name)
                 self.mask = self.mask.with_secrets_of([secret])
 
 

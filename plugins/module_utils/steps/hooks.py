@@ -88,11 +88,11 @@ class _EventRun:
 
     def _run(self, hook: BundleObject) -> None:
         attempt = self._resumed(hook) or self._start(hook)
-        logs = HookLogs(self.session.acting, self._mask)
+        logs = HookLogs(self.session.acting, self._mask, self.bundle.footprint.unmaskable)
         ending = self._wait(hook, attempt, logs) if runs_to_an_end(hook.key) else Ending("Succeeded")
         failed = ending.outcome != "Succeeded"
         attempt.outcome = "Failed" if failed else "Succeeded"
-        message = shortened(printable(logs.hide(ending.reason)), _MESSAGE_CHARACTERS)
+        message = shortened(printable(logs.mask.text(ending.reason)), _MESSAGE_CHARACTERS)
         log = logs.tail() if failed or shows_log_of_success(hook.manifest) else []
         run = HookRun(self.event, attempt.key, attempt.outcome, attempt.started, _age(attempt), message, log)
         outcome = self.session.directory.outcome(self.name)

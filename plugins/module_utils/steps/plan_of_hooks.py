@@ -83,7 +83,8 @@ def plan_hooks(session: Session, bundle: Bundle, kind: OperationKind) -> HookPla
         identity = hook_identity(hook)
         item = PlanItem(hook.key, hook.version, "create", "verified", source=hook.source, event=event)
         item.digest = keyed_hash(session.key, [event, identity, stable(hook.manifest, hook.second)])
-        item.show(None, hook.manifest, mask)
+        if not bundle.footprint.unmaskable:
+            item.show(None, hook.manifest, mask)
         if attempt := operation.attempt(event, identity):
             item.reason = "failed in an earlier run" if attempt.outcome == "Failed" else "was started by an earlier run"
             return item

@@ -40,8 +40,11 @@ def bootstrap_error(what: str) -> BootstrapError:
 def apply_record(client: Client, manifest: Manifest) -> Record:
     """Create or update the part of a record that git owns; the counter and people's annotations stay theirs."""
     path = f"{COLLECTION}/{manifest['metadata']['name']}"
-    response = client.apply(path, manifest, force=True)
-    return Record.from_manifest(response.body)
+    record = Record.from_manifest(client.apply(path, manifest, force=True).body)
+    if "skipHooks" in record.spec and "skipHooks" not in manifest["spec"]:
+        # Set by hand to get one uninstall through. Left there, it would take the guards from the next one.
+        return Record.from_manifest(client.patch(path, {"spec": {"skipHooks": None}}, content_type=MERGE_PATCH).body)
+    return record
 
 
 def read_record(session: Session, name: str) -> Record | None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..model.expectation import outline
+from ..model.hooks import runs_to_an_end
 from ..model.outcome import Outcome
 from ..model.plan import Action, Plan, count_simulated
 from ..model.plan_document import plan_document
@@ -186,6 +187,9 @@ def _uninstalls(plans: dict[str, Plan], check: bool) -> list[str]:
         goes = [f"goes: {item.key}" for item in plan.with_action("prune") if check]
         stays = [f"stays: {item.key} ({item.reason})" for item in plan.with_action("keep")]
         told = [line for part in (goes, stays, plan.uninstall.lines()) for line in bounded(part, _UNINSTALL_LINES)]
+        if check:
+            working = [hook for hook in plan.hooks.due if runs_to_an_end(hook.key)]
+            told += [f"runs: {hook.event} hook {hook.key}, which may itself delete what stays" for hook in working]
         if told:
             lines += [f"{name}: {'rehearsal of its ' if check else ''}uninstall", *(f"| {line}" for line in told)]
     return lines

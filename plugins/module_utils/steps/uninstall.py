@@ -24,7 +24,7 @@ from .session import Session
 from .tombstones import bury, clear_tombstone
 from .uninstall_report import hook_leftovers
 
-_LASTING = frozenset({"cluster", "phase", "message", "hookRuns"})
+_LASTING = frozenset({"cluster", "phase", "message", "hookRuns", "approval"})
 """Fields of the status that an uninstall leaves as they are. Without the others, the next sync is an install."""
 
 
@@ -38,6 +38,8 @@ def uninstall_bundle(session: Session, name: str) -> Bundle:
     skipped = session.directory.definition(name).definition.skip_hooks
     unguarded = skipped or record.has_delete_hooks is False or (record.fresh and not record.has_delete_hooks)
     warnings = [f"{lost}: the uninstall goes by its record alone"] if lost and unguarded and not record.fresh else []
+    if unmaskable := version.footprint.unmaskable:
+        warnings.append(f"neither content nor log of its delete hooks is shown: {unmaskable}")
     return Bundle(
         name=name,
         source_kind=version.source_kind,

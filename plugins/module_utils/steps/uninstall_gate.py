@@ -14,6 +14,8 @@ def uninstall_obstacle(session: Session, made: Plan, bundle: Bundle) -> str:
     """Why nothing of the add-on may be deleted now, empty when it may."""
     name = made.name
     its_turn = session.directory.outcome(name).locked
+    if its_turn and (session.rests(name) or not session.record(name).uninstall_mark):
+        return "is not uninstalled, since it was paused, or its mark was taken back, during the run"
     if needing := [other for other in dependents(session, name) if not _leaves(session, other, its_turn)]:
         return (
             f"is not uninstalled while add-ons depend on it: {listed(needing, 5)}. "
@@ -22,7 +24,7 @@ def uninstall_obstacle(session: Session, made: Plan, bundle: Bundle) -> str:
     if bundle.incomplete:
         return (
             f"is not uninstalled, since its delete hooks are not known: {bundle.incomplete}. A sync with its file in "
-            "git and the mark set saves them again. To do without them, run: "
+            "git and the mark set saves them again; then mark it anew. To do without them, run: "
             f"""kubectl patch radd {name} --type merge -p '{{"spec":{{"skipHooks":true}}}}'"""
         )
     for item in made.with_action("keep"):

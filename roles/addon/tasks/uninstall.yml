@@ -30,6 +30,12 @@
         name: "{{ _addon_name }}"
         event: pre-delete
 
+    - name: Plan again, since hooks may have deleted or changed its objects
+      rendimiento.addons.addon_diff:
+        run: "{{ _addon_run.run }}"
+        name: "{{ _addon_name }}"
+      when: _addon_plan.pre_event is truthy
+
     - name: Delete its objects, but for what is protected
       rendimiento.addons.addon_prune:
         run: "{{ _addon_run.run }}"
