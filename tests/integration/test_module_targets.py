@@ -171,6 +171,7 @@ def test_an_interpreter_without_the_libraries_says_what_to_install(plays: Plays,
         "addon_bootstrap": {},
         "addon_definitions": {"repo": str(ROOT)},
         "addon_hooks": {"run": "/nowhere", "name": "x", "event": "test"},
+        "addon_mark_uninstall": {"name": "x"},
         "addon_request_sync": {},
         "addon_status": {"run": "/nowhere", "state": "queue"},
     }
