@@ -18,6 +18,7 @@ from tests.chart_repository import write_chart
 from tests.integration.audit import Audit
 from tests.integration.engine import AddonRun
 from tests.integration.hook_objects import (
+    BEFORE,
     EVERY_EVENT,
     FAILED,
     SUCCEEDED,
@@ -33,6 +34,7 @@ from tests.integration.stage import Stage, carried
 
 EVENTS = [*EVERY_EVENT.split(","), "pre-rollback", "test"]
 ONE_OF_EACH = [hook(config_map(event), event, SUCCEEDED) for event in EVENTS]
+FAILS = bare_pod("fails", "fail")
 _numbers = iter(range(1000))
 
 
@@ -148,6 +150,15 @@ def test_a_chart_that_sees_itself_installed_is_not_upgraded_for_that(addon: Addo
     assert addon.kubectl.get("configmap", "app", addon.name)["data"]["new"] == "false"
     addon.stage.repository.define(addon.name, createNamespace=True, values={"size": 2})
     assert addon.ran() == ["pre-upgrade", "post-upgrade"]
+
+
+def test_the_kind_of_a_hook_coming_to_be_served_is_no_upgrade(addon: Addon) -> None:
+    group = f"{addon.name}.example.com"
+    addon.has(*ONE_OF_EACH, hook(custom(group, "Gear", "bye"), "pre-delete"))
+    addon.ran()
+    addon.kubectl.create(custom_kind(group, "Gear"))
+    addon.do("wait", "--for=condition=Established", f"crd/gears.{group}")
+    assert addon.ran() == []
 
 
 def test_a_kustomization_has_hooks_too(addon: Addon) -> None:
@@ -331,6 +342,37 @@ def test_a_job_whose_time_ran_out_is_waited_for_again_also_under_a_made_up_name(
     assert (late.outcome, addon.ran(), addon.deeds) == ("Failed", [late.key.name], ["+configmaps/app"])
 
 
+def test_a_pod_that_runs_on_keeps_its_account_and_what_was_deleted_is_made_again(addon: Addon) -> None:
+    hooks = [
+        hook(account("runner"), "pre-install", SUCCEEDED),
+        hook(config_map("script"), "pre-install"),
+        hook(bare_pod("slow", "hang", serviceAccountName="runner"), "pre-install"),
+    ]
+    addon.has(*hooks, hookTimeout=1)
+    assert addon.sync().failure
+    assert addon.deeds == ["+serviceaccounts/runner", "+configmaps/script", "+pods/slow"]
+    addon.do("delete", "configmap", "script")
+    addon.wait_for_a_pod()
+    addon.do("label", "pod", "slow", "test.io/outcome-")
+    addon.has(*hooks)
+    assert [one.key.name for one in carried(addon.sync()).hooks.due] == ["script", "slow"]
+    assert addon.deeds == ["+configmaps/script", "-serviceaccounts/runner", "+configmaps/app"]
+
+
+def test_an_install_that_begins_again_keeps_the_password_that_it_made_up(addon: Addon) -> None:
+    login = secret("login") | {
+        "stringData": {"password": "{{ randAlpha 20 }}", "user": "hook-login-{{ .Values.user }}"}
+    }
+    files = {"templates/all.yaml": yaml.safe_dump_all([hook(login, "pre-install"), hook(FAILS, "post-install")])}
+    write_chart(addon.stage.repository.path, addon.name, "1.0.0", files)
+    seen = []
+    for user in (1, 2):
+        addon.stage.repository.define(addon.name, createNamespace=True, values={"user": user})
+        assert "post-install hook" in addon.sync().failure
+        seen.append(addon.kubectl.get("secret", "login", addon.name)["data"])
+    assert [name for name in seen[0] if seen[0][name] != seen[1][name]] == ["user"]
+
+
 @pytest.mark.parametrize(("event", "again"), [("pre-upgrade", []), ("post-upgrade", ["pre-upgrade", "post-upgrade"])])
 def test_going_back_from_a_failed_upgrade_is_one_if_objects_changed(addon: Addon, event: str, again: list[str]) -> None:
     addon.has(*ONE_OF_EACH)
@@ -394,3 +436,19 @@ def test_no_policy_deletes_a_volume(addon: Addon) -> None:
     addon.has(hook(volume_claim("data", volume=addon.name), "pre-install,post-install"))
     assert addon.ran() == ["data", "data"]
     assert addon.deeds == ["+persistentvolumeclaims/data", "+configmaps/app"]
+
+
+def test_no_policy_deletes_the_owner_of_a_volume_or_what_is_to_be_kept(addon: Addon) -> None:
+    group = f"{addon.name}.example.com"
+    kind, database = custom_kind(group, "Database"), custom(group, "Database", "main", size=1)
+    addon.has(kind, hook(database, "pre-install"), hook(config_map("kept"), "pre-install"))
+    addon.ran()
+    uid = addon.kubectl.get(f"databases.{group}", "main", addon.name)["metadata"]["uid"]
+    claim = volume_claim("data", addon.name, volume=addon.name)
+    claim["metadata"]["ownerReferences"] = [
+        {"apiVersion": f"{group}/v1", "kind": "Database", "name": "main", "uid": uid}
+    ]
+    addon.kubectl.create(claim)
+    addon.do("annotate", "configmap", "kept", "rendimiento.ai/keep=true")
+    addon.has(kind, *(hook(one, "pre-upgrade", BEFORE, SUCCEEDED) for one in (database, config_map("kept"))))
+    assert (addon.ran(), addon.deeds) == (["kept", "main"], [])

@@ -10,6 +10,7 @@ import subprocess
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -19,8 +20,8 @@ from local_cluster import Cluster
 from tests.chart_repository import write_chart
 from tests.integration.audit import Audit
 from tests.integration.hook_objects import BEFORE, EVERY_EVENT, FAILED, SUCCEEDED, account, bare_pod, deeds, hook, work
-from tests.integration.kubectl import Kubectl, Object
-from tests.integration.objects import config_map, custom_kind, secret, service
+from tests.integration.kubectl import Kubectl, Object, wait_until
+from tests.integration.objects import config_map, custom_kind, namespace, secret, service
 from tests.integration.playbooks import ROOT
 from tests.integration.scene import Scene
 
@@ -57,7 +58,9 @@ def of_each_policy(events: str) -> list[Object]:
     return [hook(config_map(f"policy-{number}"), events, *chosen) for number, chosen in enumerate(POLICIES)]
 
 
-WEIGHTS = {"a": 200, "b": 5, "c": -3, "d": -10, "e": "heavy", "f": None, "g": "+1", "h": "1.5", "i": " 7"}
+WEIGHTS: dict[str, int | str | None] = {
+    "a": 200, "b": 5, "c": -3, "d": -10, "e": "heavy", "f": None, "g": "+1", "h": "1.5", "i": " 7",
+}  # fmt: skip
 FAILS = bare_pod("fails", "fail")
 CHARTS = {
     "weights": Chart([hook(config_map(name), "pre-install,post-upgrade", weight=one) for name, one in WEIGHTS.items()]),
@@ -145,6 +148,10 @@ def seen(new_scene: Callable[[str], Scene], bootstrapped: Cluster, kubectl: Kube
     for name, chart in CHARTS.items():
         folder = write_chart(repository.path, name, "1.0.0", _templates([APP, *chart.hooks]))
         write_chart(folder / "charts", "sub", "1.0.0", _templates(chart.subchart))
+    # helm does not wait for the default ServiceAccount of a namespace that it makes, and a Pod is refused without it.
+    for name in ("pod", "failed-install"):
+        kubectl.create(namespace(f"helm-{name}"))
+        wait_until(partial(kubectl.find, "serviceaccount", "default", f"helm-{name}"), "it takes pods", 60)
     found: Seen = {}
     for version, act in enumerate(ACTS, 1):
         for name, addon in zip(CHARTS, addons, strict=True):

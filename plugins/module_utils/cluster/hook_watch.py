@@ -35,10 +35,14 @@ _SUSPENDED_SECONDS = 3.0
 
 @dataclass(frozen=True, slots=True)
 class Ending:
-    """``Vanished``: it is gone, and the server does not know any more in which state. ``reason`` is not masked."""
+    """``Vanished``: it is gone, and the server does not know any more in which state. ``reason`` is not masked.
+
+    ``runs_on``: the wait was given up, and the Job or Pod may still end.
+    """
 
     outcome: Literal["Succeeded", "Failed", "Vanished"]
     reason: str = ""
+    runs_on: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,9 +89,10 @@ class HookWatch:
             if standing.obstacle != obstacle:
                 obstacle, met = standing.obstacle, lines.elapsed
             if obstacle and lines.elapsed - met >= standing.patience:
-                return Ending("Failed", standing.text)
+                return Ending("Failed", standing.text, runs_on=True)
             if lines.elapsed >= self.seconds or self.stop.is_set():
-                return Ending("Failed", f"not done after {self.seconds:.0f} s (hookTimeout): {standing.text}")
+                late = f"not done after {self.seconds:.0f} s (hookTimeout): {standing.text}"
+                return Ending("Failed", late, runs_on=True)
             lines.tell({self.key: Readiness("waiting", standing.text)})
             if last := self._listen():
                 return self._ending(last)

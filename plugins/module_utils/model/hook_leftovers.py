@@ -33,9 +33,10 @@ def treatment_of(live: Manifest, hook: Manifest, addon: str, addons: Collection[
         return "update" if hook_events(live) and not others else "leave"
     if others:
         raise HookError(f"an object of its name belongs to add-on {holder}", hint="give the hook another name")
-    if holder != addon and not hook_events(live):
+    # An upgrade may turn an object into a hook; a test has no business with what it tests.
+    if not hook_events(live) and (holder != addon or hook_events(hook) == {"test"}):
         raise HookError("an object of its name exists and is no hook", hint="delete that, or rename the hook")
-    kept = mapping_of(metadata.get("annotations")).get(KEEP_ANNOTATION) == "true"
+    kept = is_kept(live)
     if is_deleted_at(hook, "before-hook-creation") and not kept:
         return "replace"
     if not runs_to_an_end(key):
@@ -46,6 +47,11 @@ def treatment_of(live: Manifest, hook: Manifest, addon: str, addons: Collection[
         "an earlier run of it is still there, and may not be deleted",
         hint="delete it, or give the hook the delete policy before-hook-creation",
     )
+
+
+def is_kept(live: Manifest) -> bool:
+    """Of the keep policies only our own counts for a hook: Helm ignores its one there."""
+    return bool(mapping_of(live["metadata"].get("annotations")).get(KEEP_ANNOTATION) == "true")
 
 
 def _has_served(live: Manifest, hook: Manifest) -> bool:

@@ -14,14 +14,18 @@ from ..cluster.readiness_progress import Pace
 from ..model.bundle import BundleObject
 from ..model.errors import HookError
 from ..model.finalizers import held_by
-from ..model.hook_leftovers import Treatment, treatment_of
+from ..model.hook_leftovers import Treatment, is_kept, treatment_of
+from ..model.hooks import Event
 from ..model.jobs import TIME_TO_LIVE, end_of, time_to_live
-from ..model.names import FIELD_MANAGER, HOOK_ATTEMPT_ANNOTATION
+from ..model.keep_policies import may_take_volumes, volume_reason
+from ..model.made_up import settled
+from ..model.names import FIELD_MANAGER, HOOK_ATTEMPT_ANNOTATION, HOOK_LABEL
 from ..model.normalise import describe_kind, kinds_brought
-from ..model.objects import Manifest, ObjectKey
-from ..model.operation import Attempt
+from ..model.objects import Manifest, ObjectKey, key_of
+from ..model.operation import EVENTS, Attempt
 from .deletion_obstacles import cascade_of
 from .session import Progress, Session
+from .taken_along import TakenAlong, may_take_along
 
 CREATE = {"fieldManager": FIELD_MANAGER, "fieldValidation": "Strict"}
 
@@ -49,7 +53,7 @@ class HookObjects:
         """:raises HookError: when its kind is not served; the hook before it may just have brought it."""
         return self._served(hook.key.group, hook.version, hook.key.kind)
 
-    def make_room(self, hook: BundleObject) -> Treatment:
+    def make_room(self, hook: BundleObject, event: Event) -> Treatment:
         """Delete what has the hook's name where that is its treatment, and wait until it is gone.
 
         :raises HookError: when that object may not go, or does not.
@@ -59,18 +63,24 @@ class HookObjects:
         if live is None:
             return "replace"
         treatment = treatment_of(live, hook.manifest, self.addon, self.session.records)
-        if treatment == "replace":
-            self._delete(path, hook.key, live)
-        return treatment
+        if treatment != "replace":
+            return treatment
+        going = live["metadata"].get("deletionTimestamp")
+        if not going and (self._may_be_in_use(hook, event, live) or self._holds_data(hook.key, live)):
+            return "update"
+        self._delete(path, hook.key, live)
+        return "replace"
 
     def write(self, hook: BundleObject, attempt: Attempt, treatment: Treatment) -> Manifest:
-        """Create the hook; it is applied only onto an object that stays. Returns the live object."""
-        metadata = hook.manifest["metadata"]
+        """Create the hook, or apply it onto an object that stays and keeps what was made up. Returns the live one."""
+        path, manifest = self._path(hook, hook.key), hook.manifest
+        if treatment == "update" and hook.second and (staying := self.session.acting.find(path)):
+            manifest, _kept = settled(manifest, hook.second, staying)
+        metadata = manifest["metadata"]
         annotations = {**metadata["annotations"], HOOK_ATTEMPT_ANNOTATION: attempt.token}
-        body = {**hook.manifest, "metadata": {**metadata, "annotations": annotations}}
+        body = {**manifest, "metadata": {**metadata, "annotations": annotations}}
         if (own := time_to_live(body)) is not None:
             body["spec"] = {**body["spec"], TIME_TO_LIVE: max(own, _KEPT_SECONDS)}
-        path = self._path(hook, hook.key)
         live: Manifest
         if treatment == "update":
             live = self.session.acting.apply(path, body, force=True).body
@@ -86,8 +96,9 @@ class HookObjects:
         return live if live and _is_of(live, attempt) else None
 
     def delete(self, hook: BundleObject, attempt: Attempt) -> None:
-        """:raises HookError: when it does not go."""
-        if live := self.find(hook, attempt):
+        """Unless it is to be kept, or data would go with it. :raises HookError: when it does not go."""
+        live = self.find(hook, attempt)
+        if live and not is_kept(live) and not self._holds_data(attempt.key, live):
             self._delete(self._path(hook, attempt.key), attempt.key, live)
 
     def let_expire(self, hook: BundleObject, attempt: Attempt) -> None:
@@ -102,6 +113,21 @@ class HookObjects:
         except ApiError as error:
             if not error.not_found:
                 raise
+
+    def _may_be_in_use(self, hook: BundleObject, event: Event, live: Manifest) -> bool:
+        """A password that an earlier try of the installation made up: a database may have been set up with it."""
+        made_up = hook.key.group_kind == ("", "Secret") and hook.second is not None
+        ours = (live["metadata"].get("labels") or {}).get(HOOK_LABEL) == self.addon
+        return made_up and ours and event in EVENTS["install"]
+
+    def _holds_data(self, key: ObjectKey, live: Manifest) -> bool:
+        """Whether something protected would go with it: charts make a database a hook to have it before a migration."""
+        if not may_take_along(key):
+            return False
+        uid, reason = live["metadata"]["uid"], volume_reason(live) if may_take_volumes(key) else ""
+        if reason := reason or TakenAlong(self.session).by_uid([(key_of(live), uid)]).get(uid, ""):
+            self.progress(f"{key} is not deleted: {reason}")
+        return bool(reason)
 
     def _namespace(self, key: ObjectKey) -> str:
         """The render leaves it open for a kind that nothing but another hook's Job brings."""

@@ -27,6 +27,7 @@ from .failures import failure_kept
 from .hook_logs import HookLogs
 from .hook_objects import HookObjects
 from .lock import held
+from .plan_of_hooks import resumed_operation
 from .records import write_ahead, write_status
 from .session import Progress, Session
 
@@ -49,7 +50,7 @@ def run_hooks(session: Session, name: str, event: Event, progress: Progress) -> 
     with failure_kept(session, name), held(session, name) as renewal:
         if plan.hooks.operation in ("install", "upgrade", "delete"):
             write_ahead(session, name)
-        operation = session.record(name).operation_for(plan.hooks.operation, bundle)
+        operation = resumed_operation(session, bundle, plan.hooks.operation)
         if event not in operation.done:
             _EventRun(session, bundle, operation, event, renewal, progress).run()
 
@@ -99,7 +100,7 @@ class _EventRun:
         outcome.hooks.append(run)
         self.session.directory.save_outcome(outcome)
         if failed:
-            self._give_up(hook, run)
+            self._give_up(hook, run, ending)
             again = "" if self.event == "test" else "the next run tries it again, and repeats no hook that succeeded"
             raise HookError(f"failed: {message.rstrip('.')}", hint=again)
         self._record(run)
@@ -120,7 +121,7 @@ class _EventRun:
         return attempt
 
     def _start(self, hook: BundleObject) -> Attempt:
-        treatment = self._objects.make_room(hook)
+        treatment = self._objects.make_room(hook, self.event)
         now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         attempt = Attempt(self.event, hook_identity(hook), hook.key, secrets.token_hex(8), now)
         self.operation.forget(self.event, attempt.identity)
@@ -159,8 +160,12 @@ class _EventRun:
             return Ending("Succeeded", "its time to live removed it before a run saw its end, which counts as success")
         return Ending("Failed", "it was deleted, and no run saw it end")
 
-    def _give_up(self, failed: BundleObject, run: HookRun) -> None:
+    def _give_up(self, failed: BundleObject, run: HookRun, ending: Ending) -> None:
         """Record a failure and clean up as Helm does: the failed hook first, then those before it, in their order."""
+        if ending.runs_on and self.event != "test" and not is_deleted_at(failed.manifest, "hook-failed"):
+            # The next run waits for it again, and its token would be void with a ServiceAccount that is made anew.
+            self._record(run)
+            return
         attempts = [(hook, self._attempt(hook)) for hook in (failed, *self._passed)]
         for hook in self._passed:
             # The next try needs its ServiceAccount again, but not the work of a Job.

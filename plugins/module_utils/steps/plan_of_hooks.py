@@ -7,13 +7,13 @@ from ..cluster.discovery import is_built_in, path_of
 from ..model.bundle import Bundle, BundleObject
 from ..model.errors import HookError
 from ..model.hook_leftovers import treatment_of
-from ..model.hooks import Event, hook_identity, hooks_of_event
+from ..model.hooks import Event, hook_identity, hooks_of_event, runs_to_an_end
 from ..model.jobs import POD
 from ..model.keyed_hash import keyed_hash
 from ..model.made_up import stable
 from ..model.names import PROTECTED_KINDS
 from ..model.normalise import describe_kind
-from ..model.operation import EVENTS, OperationKind
+from ..model.operation import EVENTS, Operation, OperationKind
 from ..model.plan import CHANGES, HookPlan, PlanItem
 from ..model.record import Record
 from ..model.shapes import mapping_of
@@ -60,13 +60,39 @@ def hooks_ahead(session: Session, bundle: Bundle) -> list[BundleObject]:
     return hooks_of_event(bundle.hooks, "pre-upgrade" if record.applied_before else "pre-install")
 
 
+def resumed_operation(session: Session, bundle: Bundle, kind: OperationKind) -> Operation:
+    """The recorded one, or a new one. What was deleted while its event has hooks to run counts as never made.
+
+    Those may need it, and would fail for ever without their ServiceAccount. The work of a Job or a Pod stays done.
+    """
+    operation = session.record(bundle.name).operation_for(kind, bundle)
+    for event in EVENTS[kind]:
+        hooks = hooks_of_event(bundle.hooks, event)
+        passed = [hook for hook in hooks if operation.succeeded(event, hook_identity(hook))]
+        if len(passed) == len(hooks):
+            continue
+        for hook in passed:
+            if not runs_to_an_end(hook.key) and _is_gone(session, hook):
+                operation.forget(event, hook_identity(hook))
+    return operation
+
+
+def _is_gone(session: Session, hook: BundleObject) -> bool:
+    try:
+        return session.live(hook.key, hook.version) is None
+    except ApiError as error:
+        if not error.forbidden:
+            raise
+        return False
+
+
 def plan_hooks(session: Session, bundle: Bundle, kind: OperationKind) -> HookPlan:
     """The hooks of an operation that have not succeeded yet, each checked without writing anything.
 
     :raises ClusterError: the server does not answer.
     """
     made = HookPlan(kind)
-    operation = session.record(bundle.name).operation_for(kind, bundle)
+    operation = resumed_operation(session, bundle, kind)
     due: list[tuple[Event, BundleObject]] = []
     for event in EVENTS[kind]:
         if event not in operation.done and (hooks := hooks_of_event([*bundle.hooks, *bundle.tests], event)):

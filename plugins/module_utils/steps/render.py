@@ -94,6 +94,8 @@ def _render(session: Session, name: str, progress: Progress, started: list[str],
     again = normalised_from(made.second) if made.second else normalised
     objects, hooks = paired(normalised.objects, again.objects), paired_hooks(normalised.hooks, again.hooks)
     stable_hooks = [stable(hook.manifest, hook.second) for hook in hooks]
+    # A hook gets its namespace when its kind comes to be served, and that is no new version of the add-on.
+    stable_hooks = [{**one, "metadata": {"namespace": definition.namespace, **one["metadata"]}} for one in stable_hooks]
     digest = keyed_hash(session.key, [stable_forms(normalised.objects, again.objects), stable_hooks])
     sees_itself = made.rendered.connected or made.rendered.asked.upgrade
     render_key = [*made.inputs, definition.namespace, definition.create_namespace, *([] if made.keep else [digest])]

@@ -45,3 +45,10 @@ def test_treatment(kind: str, policy: str, metadata: dict[str, Any], phase: str,
             treatment_of(live, hook, "app", ["app", "other"])
     else:
         assert treatment_of(live, hook, "app", ["app", "other"]) == expected
+
+
+def test_a_test_never_takes_the_place_of_what_it_tests() -> None:
+    hook = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "h", "annotations": {"helm.sh/hook": "test"}}}
+    live = hook | {"metadata": {"name": "h", "labels": {"rendimiento.ai/addon": "app"}}}
+    with pytest.raises(HookError, match="is no hook"):
+        treatment_of(live, hook, "app", ["app"])

@@ -1,0 +1,23 @@
+"""What the pod of a hook says is shown only when all Secrets that it was given are known."""
+
+from __future__ import annotations
+
+from unittest.mock import Mock
+
+from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.hook_watch import failure_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import ClusterError
+from ansible_collections.rendimiento.addons.plugins.module_utils.steps.hook_logs import HookLogs
+
+
+def test_a_termination_message_is_withheld_like_the_log_when_a_secret_can_not_be_read() -> None:
+    ended = {"terminated": {"exitCode": 1, "message": "no login with swordfish"}}
+    pod = {
+        "metadata": {"name": "h", "namespace": "app", "creationTimestamp": "now"},
+        "spec": {"volumes": [{"secret": {"secretName": "given"}}]},
+        "status": {"phase": "Failed", "containerStatuses": [{"name": "main", "state": ended}]},
+    }
+    logs = HookLogs(Mock(find=Mock(side_effect=ClusterError("forbidden"))), Mock(text=str))
+    logs.see([pod])
+
+    assert failure_of(pod, [pod], logs.hide) == "pod h: container main: Error, exit code 1, its message is not shown"
+    assert logs.tail()[0].startswith("h: its log is not shown: Secret given ")
