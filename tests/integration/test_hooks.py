@@ -247,7 +247,7 @@ def test_a_pre_hook_that_fails_says_why_and_nothing_follows(addon: Addon, made: 
     assert (addon.status["phase"], addon.status["hookRuns"][0]["outcome"]) == ("Error", "Failed")
 
 
-def test_a_job_without_time_to_live_succeeds_and_vanishes(addon: Addon) -> None:
+def test_a_job_with_a_time_to_live_of_zero_succeeds_and_vanishes(addon: Addon) -> None:
     addon.has(hook(work("h", ttlSecondsAfterFinished=0), "pre-install"))
     assert addon.ran() == ["h"]
     wait_until(lambda: addon.find("job", "h") is None, "its time to live has removed it", 60)
@@ -382,6 +382,35 @@ def test_going_back_from_a_failed_upgrade_is_one_if_objects_changed(addon: Addon
     addon.has(*ONE_OF_EACH)
     assert addon.ran() == again
     assert "operation" not in addon.status
+
+
+@pytest.mark.parametrize(
+    ("ttl", "outcome", "why"), [(0, "Succeeded", "its time to live removed it"), (-1, "Failed", "no run saw it end")]
+)
+def test_a_job_that_vanished_unseen_is_not_started_again_without_a_word(
+    addon: Addon, ttl: int, outcome: str, why: str
+) -> None:
+    addon.has(hook(work("h", "hang"), "pre-install"), hookTimeout=0)
+    addon.sync()
+    addon.do("delete", "job", "h")
+    # As a run leaves it that was killed so long ago that the server knows nothing of its Job any more.
+    operation = addon.status["operation"]
+    operation["attempts"][0] |= {"outcome": "Running", "uid": "forgotten", "ttl": ttl}
+    patch = json.dumps({"status": {"operation": operation}})
+    addon.do("patch", "radd", addon.name, "--subresource=status", "--type=merge", f"--patch={patch}")
+    [run] = addon.sync().outcome.hooks
+    assert run.outcome == outcome
+    assert why in run.message
+    assert "+jobs/h" not in addon.deeds
+
+
+def test_an_addon_that_never_got_past_its_first_hook_can_be_uninstalled(addon: Addon) -> None:
+    addon.has(hook(bare_pod("h", "fail"), "pre-install"), hook(config_map("guard"), "pre-delete"))
+    assert addon.sync().failure
+    addon.stage.uninstall(addon.name)
+    outcome = addon.sync().outcome
+    assert outcome.dropped, outcome.message
+    assert addon.deeds == ["+configmaps/guard"]
 
 
 # What is in the way

@@ -159,7 +159,6 @@ def seen(new_scene: Callable[[str], Scene], bootstrapped: Cluster, kubectl: Kube
                 kubectl.annotate(addon, uninstall=repository.undefine(addon))
             else:
                 repository.define(addon, git={"path": name}, createNamespace=True, values={"version": version})
-        repository.write(f"{repository.folder}/.gitkeep", "")
         repository.commit()
         mark = audit.mark()
         with ThreadPoolExecutor(2) as pool:

@@ -44,7 +44,7 @@ def played(new_scene: Callable[[str], Scene], audit: Audit) -> Played:
     scene.repository.commit()
     files = scene.playbooks.scratch
     wanted = {"preview_file": str(files / "preview.md"), "plan_file": str(files / "plan.json")}
-    preview = scene.observe(kinds=(), check=True, diff=True, **wanted)
+    preview = scene.observe(check=True, diff=True, **wanted)
     sync = scene.observe(user="platform", impersonate=ACCOUNT, diff=True)
     scene.repository.define(INVALID, wait="long")
     scene.repository.commit()

@@ -51,7 +51,6 @@ class Lives:
             if version:
                 app = config_map("app", data={"version": str(version)})
                 repository.addon(story.name, app, *HOOKS, createNamespace=True)
-                repository.write(f"{repository.folder}/.gitkeep", "")
             else:
                 story.kubectl.annotate(story.name, uninstall=repository.undefine(story.name))
             repository.commit()
