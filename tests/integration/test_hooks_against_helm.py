@@ -144,6 +144,8 @@ Seen = dict[tuple[str, str], tuple[str, str]]
 @pytest.fixture(scope="module")
 def seen(new_scene: Callable[[str], Scene], bootstrapped: Cluster, kubectl: Kubectl, audit: Audit) -> Seen:
     scene = new_scene("against-helm")
+    # One run converges all charts.
+    scene.playbooks.seconds_at_most = 600
     repository, addons = scene.repository, [f"role-{name}" for name in CHARTS]
     for name, chart in CHARTS.items():
         folder = write_chart(repository.path, name, "1.0.0", _templates([APP, *chart.hooks]))
