@@ -19,7 +19,6 @@ from tests.integration.fault_proxy import FaultProxy
 from tests.integration.kubectl import Kubectl
 from tests.integration.playbooks import Playbooks
 from tests.integration.scene import Scene
-from tests.integration.secrecy import traces
 from tests.integration.story import Story
 
 TAKE_MINUTES = ("test_hundred_syncs.py", "test_plan_equals_apply.py", "test_module_targets.py")
@@ -36,26 +35,15 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker(pytest.mark.integration)
 
 
-@pytest.fixture(scope="session", autouse=True)
-def no_secret_is_told(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """After all tests: no secret value of theirs stands in what was written, printed, recorded or logged."""
-    yield
-    found = list(traces(tmp_path_factory.getbasetemp()))
-    assert not found, "secret values were told:\n" + "\n".join(found[:20])
-
-
 @pytest.fixture(scope="module", autouse=True)
-def names_are_its_own(
-    request: pytest.FixtureRequest, audit: Audit, tmp_path_factory: pytest.TempPathFactory, worker_id: str
-) -> Iterator[None]:
+def names_are_its_own(request: pytest.FixtureRequest, audit: Audit, folder_of_all_workers: Path) -> Iterator[None]:
     """After a file: no other one wrote an add-on, a namespace or a kind of the same name, on whichever worker.
 
     Which files meet on a cluster differs from run to run, so that such a clash would fail only now and then.
     """
     mark = audit.mark()
     yield
-    base = tmp_path_factory.getbasetemp()
-    claims = (base if worker_id == "master" else base.parent) / "names"
+    claims = folder_of_all_workers / "names"
     clashes = {}
     for write in audit.since(mark).writes:
         named = write.on_record or write.resource in ("namespaces", "customresourcedefinitions")

@@ -422,7 +422,7 @@ def test_a_failed_post_delete_hook_keeps_the_record_and_tells_no_deleted_secret(
 
 
 def test_nothing_is_told_of_a_hook_when_a_secret_was_too_large_to_be_saved(stage: Stage, name: str) -> None:
-    installed(stage, name, secret("login", data={"password": PASSWORD, "bulk": "x" * 510_000}), farewell())
+    installed(stage, name, secret("login", data={"password": PASSWORD, "bulk": "secret-bulk " * 42_500}), farewell())
     stage.uninstall(name)
     run = stage.sync()[name]
     assert PASSWORD not in repr(carried(run).hooks)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import json
 import shutil
+import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -123,3 +125,27 @@ def test_what_is_no_secret_is_not(folder: Path, value: str, told: str) -> None:
     (folder / SECRET_VALUES / "secrets.jsonl").write_text(json.dumps(secret(a=value)))
     (folder / "output.txt").write_text(told)
     assert list(traces(folder)) == []
+
+
+def test_what_one_worker_tells_of_the_secret_of_another_is_found(folder: Path) -> None:
+    (folder / "test_two_workers.py").write_text(
+        f"""
+from tests.integration.secrecy import note
+
+def test_one_has_it_and_one_tells(tmp_path, worker_id):
+    if worker_id == "gw0":
+        note(tmp_path, {VALUE!r})
+    else:
+        (tmp_path / "output.txt").write_text({VALUE!r})
+"""
+    )
+    options = ["-p", "tests.conftest", "--numprocesses=2", "--dist=each", f"--basetemp={folder / 'left'}"]
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", *options, f"--rootdir={folder}", str(folder / "test_two_workers.py")],
+        cwd=Path(__file__).parents[2],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == pytest.ExitCode.TESTS_FAILED, done.stdout + done.stderr
+    assert f"output.txt: b{VALUE!r}" in done.stdout
