@@ -16,7 +16,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.records i
 from local_cluster import Cluster
 from tests.integration.audit import Audit
 from tests.integration.engine import AddonRun
-from tests.integration.hook_objects import at_work, failing_hook
+from tests.integration.hook_objects import at_work, failing_hook, hook
 from tests.integration.kubectl import Kubectl, Object
 from tests.integration.objects import config_map, custom, custom_kind, deployment, job, service
 from tests.integration.reviews import Reviewed
@@ -60,8 +60,8 @@ def held(run: AddonRun, phase: str = "Error") -> str:
     return run.outcome.message
 
 
-def hook(event: str, version: str) -> Object:
-    return config_map(event, data={"version": version}, annotations={"helm.sh/hook": event})
+def versioned_hook(event: str, version: str) -> Object:
+    return hook(config_map(event, data={"version": version}), event)
 
 
 def leave_git(app: Reviewed) -> str:
@@ -207,14 +207,14 @@ def test_a_reviewed_hand_over_does_not_approve_a_deletion(upgrade: Reviewed) -> 
 
 
 def test_hooks_are_part_of_what_is_reviewed(upgrade: Reviewed) -> None:
-    upgrade.commit("2", hook("pre-upgrade", "2"), skipHooks=True)
+    upgrade.commit("2", versioned_hook("pre-upgrade", "2"), skipHooks=True)
     without = outline(upgrade.review())
-    upgrade.commit("2", hook("pre-upgrade", "2"))
+    upgrade.commit("2", versioned_hook("pre-upgrade", "2"))
     title = f"pre-upgrade hook ConfigMap {upgrade.name}/pre-upgrade"
     assert f"{title} (new in the plan)" in held(upgrade.sync(without))
 
     plan = upgrade.review()
-    upgrade.commit("2", hook("pre-upgrade", "3"))
+    upgrade.commit("2", versioned_hook("pre-upgrade", "3"))
     assert f"{title} (changed in the source)" in held(upgrade.sync(plan))
 
     synced(upgrade.sync(upgrade.review()))
@@ -231,7 +231,7 @@ def test_what_an_approved_hook_takes_away_is_restored(upgrade: Reviewed, monkeyp
 
 
 def test_a_failed_hook_is_tried_again_under_the_same_approval(manual: Reviewed) -> None:
-    manual.commit("2", hook("pre-upgrade", "2"), failing_hook("check", "post-upgrade"), manualSync=True)
+    manual.commit("2", versioned_hook("pre-upgrade", "2"), failing_hook("check", "post-upgrade"), manualSync=True)
     plan = manual.review()
     manual.request(plan["addons"][manual.name]["digest"])
 
@@ -384,7 +384,7 @@ def test_two_requests_at_once_each_get_their_number(manual: Reviewed, monkeypatc
 def test_a_revert_is_an_upgrade_with_the_hooks_of_the_old_version(app: Reviewed) -> None:
     events = [f"{moment}-{what}" for moment in ("pre", "post") for what in ("install", "upgrade", "rollback")]
     for version in ("1", "2"):
-        app.commit(version, *(hook(event, version) for event in events))
+        app.commit(version, *(versioned_hook(event, version) for event in events))
         synced(app.sync(app.review()))
     app.stage.repository.git("revert", "--no-edit", "HEAD")
 

@@ -18,7 +18,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps import ap
 from local_cluster import Cluster
 from tests.integration.audit import Audit, Requests
 from tests.integration.child_run import ChildRuns, Deadly
-from tests.integration.hook_objects import at_work, failing_hook
+from tests.integration.hook_objects import at_work, failing_hook, hook
 from tests.integration.identities import account, grant, rule
 from tests.integration.kubectl import Kubectl, Object, wait_until
 from tests.integration.objects import config_map, custom, custom_kind, deployment, job, secret, volume, volume_claim
@@ -43,8 +43,8 @@ def stage(name: str, tmp_path: Path, bootstrapped: Cluster, kubectl: Kubectl) ->
     return Stage.of(tmp_path, name, bootstrapped, kubectl)
 
 
-def hook(name: str, event: str) -> Object:
-    return config_map(name, annotations={"helm.sh/hook": event})
+def instant_hook(name: str, event: str) -> Object:
+    return hook(config_map(name), event)
 
 
 def farewell() -> Object:
@@ -86,7 +86,7 @@ def test_an_operator_is_rehearsed_uninstalled_and_installed_again(
     objects = [
         *(custom_kind(group, "Database"), database(group, "orders"), deployment("operator")),
         *(volume(name), volume_claim("data", volume=name), {**webhooks, "metadata": {"name": name}}),
-        *(hook(event, event) for event in ("pre-install", "pre-upgrade", "pre-delete", "post-delete")),
+        *(instant_hook(event, event) for event in ("pre-install", "pre-upgrade", "pre-delete", "post-delete")),
     ]
     stage.addon(name, *objects, prune=False, maxDelete=0)
     all_synced(stage.sync())
@@ -151,7 +151,7 @@ def test_a_file_that_was_deleted_by_accident_returns_without_a_hook_or_a_change(
     stage: Stage, name: str, audit: Audit
 ) -> None:
     events = "pre-install,post-install,pre-upgrade,post-upgrade,pre-delete,post-delete"
-    installed(stage, name, hook("always", events))
+    installed(stage, name, instant_hook("always", events))
     before, mark = stage.kubectl.record(name)["status"], audit.mark()
     stage.repository.undefine(name)
     assert stage.sync()[name].outcome.dropped
@@ -245,7 +245,7 @@ def test_a_pre_delete_hook_may_delete_and_change_objects_and_kinds(
 def test_a_failed_pre_delete_hook_stops_it_and_a_returning_file_calls_it_off(
     stage: Stage, name: str, audit: Audit
 ) -> None:
-    installed(stage, name, hook("backup", "pre-delete"), failing_hook("guard", "pre-delete"))
+    installed(stage, name, instant_hook("backup", "pre-delete"), failing_hook("guard", "pre-delete"))
     stage.uninstall(name)
     assert f"Job {name}/guard" in stage.sync()[name].failure
     assert (stage.kubectl.phase(name), runs_on(stage, name)) == ("Error", True)
@@ -267,9 +267,9 @@ def test_a_failed_pre_delete_hook_stops_it_and_a_returning_file_calls_it_off(
 def test_the_hooks_are_those_of_the_applied_version(
     stage: Stage, name: str, audit: Audit, case: str, hooks: list[str]
 ) -> None:
-    installed(stage, name, hook("old", "pre-delete"))
+    installed(stage, name, instant_hook("old", "pre-delete"))
     more = [failing_hook("check", "pre-upgrade")] if case == "guarded" else []
-    stage.addon(name, config_map("other"), hook("new", "pre-delete"), *more, manualSync=case == "waiting")
+    stage.addon(name, config_map("other"), instant_hook("new", "pre-delete"), *more, manualSync=case == "waiting")
     stage.repository.commit()
     if case == "half":
         stage.engine.run_until_applied(name)
@@ -285,7 +285,7 @@ def test_the_hooks_are_those_of_the_applied_version(
 @pytest.mark.parametrize("case", ["half", "adopted", "older", "forgotten", "saved-again"])
 def test_the_guard_runs_however_the_addon_came_to_be(stage: Stage, name: str, audit: Audit, case: str) -> None:
     kubectl = stage.kubectl
-    stage.addon(name, config_map("app"), hook("guard", "pre-delete"), adopt=case == "adopted")
+    stage.addon(name, config_map("app"), instant_hook("guard", "pre-delete"), adopt=case == "adopted")
     stage.repository.commit()
     if case == "adopted":
         kubectl.run("create", "namespace", name)
@@ -310,7 +310,7 @@ def test_the_guard_runs_however_the_addon_came_to_be(stage: Stage, name: str, au
 
 @pytest.mark.parametrize("case", ["lost", "damaged", "without-hooks"])
 def test_hooks_that_are_not_known_are_only_skipped_on_request(stage: Stage, name: str, case: str) -> None:
-    installed(stage, name, *([] if case == "without-hooks" else [hook("guard", "pre-delete")]))
+    installed(stage, name, *([] if case == "without-hooks" else [instant_hook("guard", "pre-delete")]))
     if case == "damaged":
         stage.kubectl.merge("secret", f"addon-{name}-applied", {"data": {"version": "AAAA"}}, STATE)
     else:
@@ -350,7 +350,7 @@ def test_a_finalizer_that_hangs_keeps_the_operator_and_the_next_run_goes_on(
 ) -> None:
     group = f"{name}.example.com"
     operator = [custom_kind(group, "Database"), database(group, "orders"), deployment("operator", replicas=0)]
-    installed(stage, name, *operator, hook("before", "pre-delete"), hook("after", "post-delete"))
+    installed(stage, name, *operator, instant_hook("before", "pre-delete"), instant_hook("after", "post-delete"))
     stage.kubectl.merge("radd", name, {"spec": {"wait": 1}})
     stage.uninstall(name)
     run = stage.sync()[name]
@@ -441,7 +441,7 @@ def test_a_hook_of_the_version_before_tells_no_secret_of_that_version(stage: Sta
 
 
 def test_a_missing_right_is_found_before_the_first_hook(stage: Stage, name: str, audit: Audit) -> None:
-    installed(stage, name, deployment("web", replicas=0), hook("guard", "pre-delete"))
+    installed(stage, name, deployment("web", replicas=0), instant_hook("guard", "pre-delete"))
     stage.kubectl.run("create", "serviceaccount", "limited", f"--namespace={name}")
     limited = account(name, "limited")
     grant(stage.kubectl, name, limited, [rule("*", "*", "get list watch"), rule("", "configmaps", "*")])
@@ -460,7 +460,7 @@ def test_killed_after_any_write_the_next_run_ends_it_and_no_hook_runs_twice(
         number += 1
         story = new_story(f"uninstall-killed-{number}")
         name, stage = story.name, Stage(story.repository, story.engine(kubeconfig), kubectl)
-        installed(stage, name, hook("before", "pre-delete"), hook("after", "post-delete"))
+        installed(stage, name, instant_hook("before", "pre-delete"), instant_hook("after", "post-delete"))
         stage.uninstall(name)
         stage.repository.commit()
         mark = audit.mark()

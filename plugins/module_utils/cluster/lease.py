@@ -11,13 +11,13 @@ import os
 import threading
 import time
 from collections.abc import Callable
-from datetime import UTC, datetime
 from types import TracebackType
 from typing import Any, Self
 from urllib.parse import quote
 
 from ..model.errors import AddonError, LockError
 from ..model.names import PROCESS_ANNOTATION
+from ..model.timestamps import micro_timestamp
 from .api_error import ApiError
 from .client import Client
 from .deletion import delete_as_seen
@@ -149,7 +149,7 @@ class LeaseLock:
 
     def _create(self) -> bool:
         """Whether the Lease could be created; False when another run was faster."""
-        now = _micro_time()
+        now = micro_timestamp()
         lease: dict[str, Any] = {
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
@@ -178,7 +178,7 @@ class LeaseLock:
         """Writes the Lease as ours over the one that was read; False when it changed meanwhile."""
         if lease is None:
             return False
-        now = _micro_time()
+        now = micro_timestamp()
         spec = {
             **lease["spec"],
             "holderIdentity": self.holder,
@@ -301,8 +301,3 @@ def _patience(timeout: float | None) -> dict[str, Any]:
 
 def _process_of(lease: dict[str, Any]) -> str:
     return str((lease["metadata"].get("annotations") or {}).get(PROCESS_ANNOTATION) or "")
-
-
-def _micro_time() -> str:
-    """Now as ``MicroTime``, which wants exactly six decimals."""
-    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ..model.errors import PlanError
-from ..model.plan import Plan, count_actions
+from ..model.plan import count_actions
 from ..steps.apply import apply, due_items
-from ..steps.session import Session, open_session
+from ..steps.session import open_session
+from ..steps.stored_plan import stored_plan
 from .invocation import Invocation, Parameters, Result, diff_of
 from .options import STEP_SPEC
 
@@ -28,11 +28,3 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
         values={"counts": count_actions(items), "objects": [str(item.key) for item in items]},
         diff=diff_of(items) if invocation.diff else [],
     )
-
-
-def stored_plan(session: Session, name: str) -> Plan:
-    """:raises PlanError: when ``addon_diff`` was not called before."""
-    plan = session.directory.plan(name)
-    if plan is None:
-        raise PlanError("was not planned", addon=name, hint="call addon_diff first")
-    return plan

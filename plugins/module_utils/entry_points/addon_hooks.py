@@ -8,8 +8,8 @@ from ..model.errors import HookError
 from ..model.hooks import Event
 from ..steps.hooks import run_hooks
 from ..steps.session import open_session
+from ..steps.stored_plan import stored_plan
 from ..steps.tests_on_demand import plan_tests, run_tests
-from .addon_apply import stored_plan
 from .invocation import Invocation, Parameters, Result, diff_of
 from .options import STEP_SPEC
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..steps.prune import due_deletions, kept_objects, prune
 from ..steps.session import open_session
-from .addon_apply import stored_plan
+from ..steps.stored_plan import stored_plan
 from .invocation import Invocation, Parameters, Result, diff_of
 from .options import STEP_SPEC
 

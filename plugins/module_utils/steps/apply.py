@@ -37,6 +37,7 @@ from .readiness import readiness_watch, unready_error
 from .records import write_ahead
 from .session import Progress, Session
 from .still_to_come import comes_after, comes_first, lacking
+from .stored_plan import plan_past_gates, planned_bundle
 
 Stage = Literal["prerequisites", "all"]
 
@@ -52,11 +53,7 @@ def apply(session: Session, name: str, stage: Stage, progress: Progress) -> list
         Also at the end of all, when the plan leaves something out.
     :raises ReadinessError: when objects are not ready in time; what waits for them is not applied.
     """
-    plan, bundle = session.directory.plan(name), session.directory.bundle(name)
-    if plan is None or bundle is None:
-        raise PlanError("was not planned", addon=name, hint="call addon_diff first")
-    if plan.gate:
-        raise PlanError(plan.gate_reason, addon=name)
+    plan, bundle = plan_past_gates(session, name), planned_bundle(session, name)
     outcome = session.directory.outcome(name)
     due = due_items(plan, outcome, stage)
     with failure_kept(session, name), held(session, name) as renewal:

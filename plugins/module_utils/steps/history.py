@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from datetime import UTC, datetime
 
 from ..cluster.identity import user_of
 from ..model.history import STARTED, Entry, concluded, with_entry
 from ..model.outcome import Outcome
+from ..model.timestamps import timestamp
 from ..model.wording import printable, shortened
 from .session import Session
 
@@ -63,7 +63,7 @@ def _changes(outcome: Outcome) -> Entry:
 def _entry(session: Session, name: str) -> Entry:
     info, bundle, plan = session.info, session.directory.bundle(name), session.directory.plan(name)
     entry = {
-        "time": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "time": timestamp(),
         "revision": bundle.revision if bundle else "",
         "commit": info.commit,
         "digest": bundle.digest if bundle else "",

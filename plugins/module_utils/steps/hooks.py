@@ -16,12 +16,13 @@ from typing import Any
 from ..cluster.hook_watch import Ending, HookWatch
 from ..cluster.lease import Renewal
 from ..model.bundle import Bundle, BundleObject
-from ..model.errors import AddonError, ClusterError, HookError, PlanError
+from ..model.errors import AddonError, ClusterError, HookError
 from ..model.hooks import Event, hook_identity, hooks_of_event, is_deleted_at, runs_to_an_end, shows_log_of_success
 from ..model.jobs import end_of, time_to_live
 from ..model.json_fields import encode
 from ..model.objects import Manifest, resource_version_of
 from ..model.operation import Attempt, HookRun, Operation
+from ..model.timestamps import timestamp
 from ..model.wording import printable, shortened
 from .failures import failure_kept
 from .hook_logs import HookLogs
@@ -30,6 +31,7 @@ from .lock import held
 from .plan_of_hooks import resumed_operation
 from .records import write_ahead, write_status
 from .session import Progress, Session
+from .stored_plan import plan_past_gates, planned_bundle
 
 _RUNS_KEPT = 20
 _MESSAGE_CHARACTERS = 800
@@ -40,11 +42,7 @@ def run_hooks(session: Session, name: str, event: Event, progress: Progress) -> 
 
     :raises PlanError: when a gate holds the plan back. :raises HookError: when a hook fails; no later one is started.
     """
-    plan, bundle = session.directory.plan(name), session.directory.bundle(name)
-    if plan is None or bundle is None:
-        raise PlanError("was not planned", addon=name, hint="call addon_diff first")
-    if plan.gate:
-        raise PlanError(plan.gate_reason, addon=name)
+    plan, bundle = plan_past_gates(session, name), planned_bundle(session, name)
     if event not in plan.hooks.events:
         return
     with failure_kept(session, name), held(session, name) as renewal:
@@ -122,8 +120,7 @@ class _EventRun:
 
     def _start(self, hook: BundleObject) -> Attempt:
         treatment = self._objects.make_room(hook, self.event)
-        now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-        attempt = Attempt(self.event, hook_identity(hook), hook.key, secrets.token_hex(8), now)
+        attempt = Attempt(self.event, hook_identity(hook), hook.key, secrets.token_hex(8), timestamp())
         self.operation.forget(self.event, attempt.identity)
         self.operation.attempts.append(attempt)
         if treatment != "leave":

@@ -34,6 +34,7 @@ from .lock import held
 from .object_graph import rank_of
 from .records import write_ahead
 from .session import Progress, Session
+from .stored_plan import plan_past_gates
 from .taken_along import TakenAlong
 
 _GONE_WITHIN_SECONDS = 60.0
@@ -50,11 +51,7 @@ def prune(session: Session, name: str, progress: Progress) -> list[PlanItem]:
 
     :raises PlanError: when a gate holds the plan back, or an object can't be deleted or does not go; all others are.
     """
-    plan = session.directory.plan(name)
-    if plan is None:
-        raise PlanError("was not planned", addon=name, hint="call addon_diff first")
-    if plan.gate:
-        raise PlanError(plan.gate_reason, addon=name)
+    plan = plan_past_gates(session, name)
     outcome = session.directory.outcome(name)
     outcome.kept = kept_objects(plan, outcome)
     session.directory.save_outcome(outcome)

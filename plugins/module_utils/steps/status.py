@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from datetime import UTC, datetime
 from typing import Any
 
 from ..cluster.world import read_world
@@ -12,6 +11,7 @@ from ..model.outcome import Outcome
 from ..model.plan import APPLIES, Plan
 from ..model.record import Record
 from ..model.review import bounded, most_important, pending_items
+from ..model.timestamps import timestamp
 from .history import history_after
 from .inventories import inventory_after
 from .prune import prunable
@@ -32,7 +32,7 @@ def status_after(session: Session, name: str, outcome: Outcome) -> dict[str, Any
     """
     record = session.record(name)
     plan = session.directory.plan(name)
-    now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    now = timestamp()
     status: dict[str, Any] = {
         "phase": outcome.phase,
         "message": outcome.message[:MESSAGE_CHARACTERS],
