@@ -73,9 +73,10 @@ demo: setup
 demo-down: venv
 	@$(PY) examples/demo.py --down
 
-# Two workers, each with a cluster of its own, whatever the machine: a file's tests share what they set up. The files are
-# taken in our order, not by how many tests they have: the long ones come first, the unit tests last.
-WORKERS := --numprocesses 2 --dist loadfile --no-loadscope-reorder
+# Three workers, each with a cluster of its own, whatever the machine: tests wait for controllers, so that two would leave
+# even two cores idle. A file's tests share what they set up. The files are taken in our order, not by how many tests they
+# have: the long ones come first, the unit tests last.
+WORKERS := --numprocesses 3 --dist loadfile --no-loadscope-reorder
 
 test: setup
 	@$(PY) -m pytest -q $(WORKERS) -m "not long" tests

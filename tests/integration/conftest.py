@@ -22,7 +22,7 @@ from tests.integration.scene import Scene
 from tests.integration.story import Story
 
 TAKE_MINUTES = ("test_hundred_syncs.py", "test_plan_equals_apply.py", "test_module_targets.py")
-"""Begun first, so that no worker waits for the other one at the end."""
+"""Begun first, so that no worker waits for another one at the end."""
 
 OF_ALL_FILES = re.compile("rendimiento|story-undisturbed")
 """In the names of what the fixtures here make."""
