@@ -13,7 +13,7 @@ from . import components, kubeconfig, nodes, ports, users
 from .api_client import ApiClient
 from .binaries import collect
 from .certificates import COMPONENT_CLIENTS, Certificates
-from .errors import StartError
+from .errors import PortTakenError, StartError
 from .folder import ClusterFolder
 from .locks import exclusive
 from .processes import Component, Processes
@@ -21,6 +21,7 @@ from .programs import SERVERS
 from .progress import Progress, say_nothing
 
 SECONDS_TO_START = 60.0
+STARTS_ON_OTHER_PORTS = 4
 
 # In this order they are ended: nobody loses a server that is still in use.
 SHUTDOWN_ORDER: tuple[tuple[str, ...], ...] = (
@@ -106,7 +107,7 @@ class Cluster:
             try:
                 # A cluster of which only a part runs is started anew, from its data.
                 self._stop()
-                self._start(programs, lock)
+                self._start_on_free_ports(programs, lock)
             except BaseException:
                 self._stop()
                 raise
@@ -153,6 +154,18 @@ class Cluster:
         # The `up` that started it may have been killed before its end, and there may be new kinds to view.
         self._settle(chosen)
         return True
+
+    def _start_on_free_ports(self, programs: Mapping[str, Path], lock: int) -> None:
+        """The servers can't be handed an open socket: until one listens, anybody may take the port chosen for it."""
+        for _ in range(STARTS_ON_OTHER_PORTS):
+            try:
+                return self._start(programs, lock)
+            except PortTakenError:
+                self._progress("another program took one of the ports; starting again on others")
+                self._stop()
+                # They may look free again by now: a second cluster that wanted them gives way just as this one does.
+                self._folder.ports.unlink()
+        return self._start(programs, lock)
 
     def _start(self, programs: Mapping[str, Path], lock: int) -> None:
         folder, certificates = self._folder, self._certificates

@@ -23,6 +23,10 @@ class StartError(LocalClusterError):
     """A component did not come up. The text ends with the last lines of its log."""
 
 
+class PortTakenError(StartError):
+    """A component did not come up because another program listens on its port."""
+
+
 class StopError(LocalClusterError):
     """A process is still there after SIGKILL."""
 

@@ -13,6 +13,7 @@ from .errors import StartError
 # Below the range from which systems take ports for outgoing connections: those come and go, and would now and then
 # sit on a stopped cluster's port.
 RANGE = range(20000, 30000)
+PER_CLUSTER = 3
 
 
 @dataclass(frozen=True)
@@ -42,14 +43,16 @@ def choose(record: Path) -> Ports:
 
 
 def new() -> Ports:
-    """Free ports, at random, so that clusters that start at the same moment do not meet."""
-    free: list[int] = []
-    for port in random.sample(RANGE, k=len(RANGE)):
-        if is_free(port):
-            free.append(port)
-        if len(free) == 3:
-            return Ports(*free)
-    raise StartError(f"no three free ports between {RANGE.start} and {RANGE.stop}")
+    """A block of free ports, at random, so that clusters that start at the same moment seldom meet.
+
+    Blocks don't overlap: while one server of a cluster listens, no other cluster takes the port of one that is away.
+    """
+    firsts = range(RANGE.start, RANGE.stop - PER_CLUSTER + 1, PER_CLUSTER)
+    for first in random.sample(firsts, k=len(firsts)):
+        block = range(first, first + PER_CLUSTER)
+        if all(map(is_free, block)):
+            return Ports(*block)
+    raise StartError(f"no {PER_CLUSTER} free ports in a row between {RANGE.start} and {RANGE.stop}")
 
 
 def is_free(port: int) -> bool:

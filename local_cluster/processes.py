@@ -19,7 +19,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from .errors import StartError, StopError
+from .errors import PortTakenError, StartError, StopError
 
 LOG_LINES = 15
 SECONDS_TO_TERMINATE = 20.0
@@ -29,6 +29,9 @@ SECONDS_TO_BECOME = 5.0
 # Standard input is the cluster's lock. It is given up only when the shell becomes the program, at which moment the
 # record is complete: a `down` that gets the lock sees every process.
 RECORD_AND_BECOME = 'cd / && printf %s "$$" > "$0" && exec "$@" < /dev/null'
+
+# How Go, which all components are written in, words EADDRINUSE.
+PORT_TAKEN = "bind: address already in use"
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -109,7 +112,8 @@ class Processes:
             lines = self.log(name).read_text(errors="replace").splitlines()[-LOG_LINES:]
         except OSError:
             lines = []
-        return StartError("\n".join([f"{name} {what}; the end of {self.log(name)}:", *(lines or ["(it is empty)"])]))
+        kind = PortTakenError if any(PORT_TAKEN in line for line in lines) else StartError
+        return kind("\n".join([f"{name} {what}; the end of {self.log(name)}:", *(lines or ["(it is empty)"])]))
 
     def stop(self, names: Sequence[str]) -> list[str]:
         """Ends them together; returns the names of those that ran."""

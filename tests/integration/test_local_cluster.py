@@ -5,16 +5,21 @@ from __future__ import annotations
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from local_cluster import Cluster
+from local_cluster import Cluster, ports
+from local_cluster.errors import StartError
+from local_cluster.folder import ClusterFolder
 
 pytestmark = pytest.mark.integration
 
@@ -251,8 +256,12 @@ def test_up_status_and_down_as_commands(tmp_path: Path) -> None:
     assert "nothing runs" in command("down", "--dir", folder).stdout
 
 
-def test_two_clusters_start_side_by_side(tmp_path: Path) -> None:
+def test_two_clusters_start_side_by_side_though_both_want_the_same_ports(tmp_path: Path) -> None:
     folders = [tmp_path / "one", tmp_path / "two"]
+    wanted = json.dumps(asdict(ports.new()))
+    for each in map(ClusterFolder, folders):
+        each.create()
+        each.ports.write_text(wanted)
     starts = [
         subprocess.Popen([sys.executable, "-m", "local_cluster", "up", "--dir", folder], cwd=REPOSITORY)
         for folder in folders
@@ -269,6 +278,36 @@ def test_two_clusters_start_side_by_side(tmp_path: Path) -> None:
         for folder in folders:
             Cluster(folder).down()
     assert processes_that_name(folders[1]) == []
+
+
+@pytest.mark.parametrize("server", ["etcd", "api_server", "kwok"])
+def test_a_start_that_loses_a_port_to_another_program_takes_other_ports(tmp_path: Path, server: str) -> None:
+    folder = ClusterFolder(tmp_path / "cluster")
+    taken: list[int] = []
+
+    def take_the_port_once_it_is_chosen(_line: str) -> None:
+        if not taken and (chosen := ports.recorded(folder.ports)):
+            taken.append(getattr(chosen, server))
+            in_the_end.enter_context(socket.create_server(("127.0.0.1", taken[0])))
+
+    with ExitStack() as in_the_end:
+        cluster = Cluster(folder.path, take_the_port_once_it_is_chosen)
+        in_the_end.callback(cluster.down)
+        assert cluster.up()
+        assert getattr(ports.recorded(folder.ports), server) != taken[0]
+        # A pod's log needs all three servers to find each other.
+        succeed(cluster, "create", "-f", "-", text=pod("talks", "hang"))
+        succeed(cluster, "wait", "--for=condition=Ready", "pod/talks", "--timeout=60s")
+        assert succeed(cluster, "logs", "talks", "--tail=1") == "line 40 of the log\n"
+    assert processes_that_name(folder.path) == []
+
+
+def test_the_port_of_a_server_that_is_away_goes_to_no_other_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
+    running = ports.new()
+    # Enough free ports for another cluster, but only with those of this one.
+    monkeypatch.setattr(ports, "RANGE", range(running.etcd, running.etcd + 2 * ports.PER_CLUSTER - 1))
+    with socket.create_server(("127.0.0.1", running.etcd)), pytest.raises(StartError, match="free ports"):
+        ports.new()
 
 
 def test_down_cleans_up_after_a_killed_start(tmp_path: Path) -> None:
