@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from local_cluster.binaries import collect
-from tests.integration.secrecy import traces
+from tests.secrecy import traces
 
 
 @pytest.fixture(scope="session")

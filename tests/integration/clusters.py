@@ -15,7 +15,7 @@ from local_cluster import Cluster
 from local_cluster.certificates import Certificates
 from local_cluster.folder import ClusterFolder
 from local_cluster.ports import Ports, recorded
-from tests.integration.secrecy import SECRET_VALUES
+from tests.secrecy import SECRET_VALUES
 
 # As the cluster's own machinery: what that asks is not in the audit log, which tests look at.
 _IDENTITY = "local-cluster"

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from tests.integration.secrecy import SECRET_VALUES
+from tests.secrecy import SECRET_VALUES
 
 Object = dict[str, Any]
 

@@ -10,7 +10,7 @@ import shutil
 from collections.abc import Mapping
 from pathlib import Path
 
-from tests.integration.secrecy import SECRET_VALUES
+from tests.secrecy import SECRET_VALUES
 
 _SCRIPT = """#!/bin/sh
 echo "{name} $1" >> {log}

@@ -18,7 +18,7 @@ from tests.integration.objects import config_map, deployment
 from tests.integration.playbooks import PlaybookResult
 from tests.integration.plays import LOCAL, SHIPPED, Plays, messages, step
 from tests.integration.scene import Scene
-from tests.integration.secrecy import note
+from tests.secrecy import note
 
 PASSWORD = "swordfish-of-the-vault"
 

@@ -21,7 +21,7 @@ from tests.integration.kubectl import Kubectl
 from tests.integration.objects import config_map
 from tests.integration.playbooks import ROOT
 from tests.integration.plays import LOCAL, SHIPPED, TARGETS, Plays, messages, step
-from tests.integration.secrecy import note
+from tests.secrecy import note
 
 MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("addon_*.py"))
 SAMPLE = "addon_diff"

@@ -15,7 +15,7 @@ from urllib.parse import quote
 import pytest
 import yaml
 
-from tests.integration.secrecy import MARKERS, PUBLIC, SECRET_VALUES, note, traces
+from tests.secrecy import MARKERS, PUBLIC, SECRET_VALUES, note, traces
 
 VALUE = "correct horse battery"
 KEY = "-----BEGIN PRIVATE KEY-----\nMIGHAgEAMBMGByqGSM49\nAwEHBG0wawIBAQQg\n-----END PRIVATE KEY-----\n"
@@ -130,7 +130,7 @@ def test_what_is_no_secret_is_not(folder: Path, value: str, told: str) -> None:
 def test_what_one_worker_tells_of_the_secret_of_another_is_found(folder: Path) -> None:
     (folder / "test_two_workers.py").write_text(
         f"""
-from tests.integration.secrecy import note
+from tests.secrecy import note
 
 def test_one_has_it_and_one_tells(tmp_path, worker_id):
     if worker_id == "gw0":
