@@ -53,21 +53,29 @@ def begin(session: Session, name: str, progress: Progress) -> Beginning:
             directory.save_outcome(outcome)
             return Beginning(skipped=True, reason=outcome.skipped)
     take_lock(session, name, progress)
-    known = session.record(name)
+    try:
+        return _way_on(session, _record_under_lock(session, name))
+    except ClusterError as error:
+        raise error.about(addon=name) from error
+
+
+def _record_under_lock(session: Session, name: str) -> Record:
+    """The record as it is now, if the run can still go by what it found when it was opened."""
+    info, known = session.info, session.record(name)
     record = read_record(session, name)
     if record and record.resource_version != known.resource_version:
         # Another run may have worked on it meanwhile, and brought kinds along.
         session.rediscover()
     if record is None:
-        raise ClusterError("its record was deleted during the run", addon=name, hint="run again")
+        raise ClusterError("its record was deleted during the run", hint="run again")
     learn_caller(session)
     if name in info.protected:
         raise DefinitionError(info.protected[name])
     if name in info.removed and record.uninstall_mark != known.uninstall_mark:
-        raise ClusterError("its mark for uninstall was changed during the run", addon=name, hint="run again")
+        raise ClusterError("its mark for uninstall was changed during the run", hint="run again")
     if name in info.removed and record.source_commit != known.source_commit:
-        raise ClusterError("another run found its definition in git meanwhile", addon=name, hint="run again")
-    return _way_on(session, record)
+        raise ClusterError("another run found its definition in git meanwhile", hint="run again")
+    return record
 
 
 def _way_on(session: Session, record: Record) -> Beginning:
@@ -136,7 +144,7 @@ def drop(session: Session, name: str) -> Outcome:
             session.caller.delete(f"{COLLECTION}/{name}", delete_options(record.uid, record.resource_version))
         except ApiError as error:
             if not error.not_found:
-                raise error.about(addon=name) from error
+                raise
     outcome = session.directory.outcome(name)
     outcome.dropped, outcome.pending, outcome.phase = True, False, ""
     outcome.message = message

@@ -100,7 +100,11 @@ def read_definitions(request: DefinitionsRequest) -> DefinitionsResult:
         files = read_definition_files(checkout, request.path)
         credential = resolve(request.access)
         request.options.cache = str(cache.path)
-        return _open_run(request, checkout, files, credential, directory, warnings)
+        try:
+            return _open_run(request, checkout, files, credential, directory, warnings)
+        except ApiError as error:
+            # A refusal says what was refused; the words of a failing server name nothing, not even the server.
+            raise error.about(subject="" if error.is_final else credential.host) from error
     except BaseException:
         directory.remove()
         raise
@@ -284,6 +288,9 @@ def _write_records(
         except ApiError as error:
             if error.status == 403:
                 raise
+            if not error.is_final:
+                # The server failed, which says nothing about the file.
+                raise error.about(addon=name) from error
             info.order.remove(name)
             info.invalid.append(InvalidDefinition(sourced.file, name, f"{sourced.file}: {error.message}"))
     return written

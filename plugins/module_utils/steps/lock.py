@@ -57,7 +57,7 @@ def held(session: Session, name: str) -> Iterator[Renewal]:
             lock.renew()
             with Renewal(lock) as renewal, session.permit.bound_to(renewal.lost, renewal.check):
                 yield renewal
-    except LockError as error:
+    except AddonError as error:
         raise error.about(addon=name) from error
 
 
