@@ -181,7 +181,7 @@ class FaultProxy:
         certificate, key = certificate_of_loopback(folder)
         self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self._tls.load_cert_chain(certificate, key)
-        self._listener = socket.create_server(("127.0.0.1", 0))
+        self._listener: socket.socket | None = socket.create_server(("127.0.0.1", 0))
         self.port: int = self._listener.getsockname()[1]
         self.kubeconfig = folder / "proxied.kubeconfig"
         _write_kubeconfig(self.kubeconfig, f"https://127.0.0.1:{self.port}", certificate)
@@ -219,23 +219,19 @@ class FaultProxy:
     def _accept(self) -> None:
         while not self._ended.is_set():
             if time.monotonic() < self._away_until:
-                self._stay_away()
+                if self._listener:
+                    self._listener.close()
+                    self._listener = None
+                self._ended.wait(0.02)
+                continue
+            if self._listener is None:
+                self._listener = socket.create_server(("127.0.0.1", self.port))
             self._listener.settimeout(0.05)
             with contextlib.suppress(TimeoutError):
                 connection, address = self._listener.accept()
                 threading.Thread(target=self._serve, args=(connection, address), daemon=True).start()
-        self._listener.close()
-
-    def _stay_away(self) -> None:
-        """A socket that is bound and does not listen refuses connections, and its port is handed to nobody else."""
-        bound = socket.socket()
-        bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        self._listener.close()
-        bound.bind(("127.0.0.1", self.port))
-        self._listener = bound
-        while time.monotonic() < self._away_until and not self._ended.is_set():
-            self._ended.wait(0.02)
-        bound.listen()
+        if self._listener:
+            self._listener.close()
 
     def _serve(self, connection: socket.socket, address: Any) -> None:
         # Whoever hangs up in the middle of anything is what this is for.
