@@ -13,6 +13,7 @@ from tests.integration.engine import Bench, Engine
 from tests.integration.fault_proxy import FaultProxy, no_faults
 from tests.integration.kubectl import Kubectl
 from tests.integration.objects import config_map
+from tests.integration.scene import Scene
 
 pytestmark = pytest.mark.long
 
@@ -61,3 +62,27 @@ def test_an_error_names_the_addon_or_else_the_server(
         assert kubectl.find("radd", NAME) is None
 
     assert {text.partition(": ")[0] for text in told} == {f"add-on {NAME}", f"https://127.0.0.1:{proxy.port}"}, told
+
+
+def test_a_webhook_that_is_down_for_one_record_holds_up_no_other_addon(scene: Scene, kubectl: Kubectl) -> None:
+    held_up, other = f"{NAME}-held-up", f"{NAME}-other"
+    for name in (held_up, other):
+        scene.repository.addon(name, config_map("wanted"), createNamespace=True)
+    scene.repository.commit()
+    rule = {"apiGroups": ["rendimiento.ai"], "apiVersions": ["*"], "resources": ["addons"], "operations": ["CREATE"]}
+    webhook = {
+        "name": "down.example.com",
+        "clientConfig": {"url": "https://127.0.0.1:1"},
+        "rules": [rule],
+        "matchConditions": [{"name": "one-record", "expression": f"request.name == '{held_up}'"}],
+        "sideEffects": "None",
+        "admissionReviewVersions": ["v1"],
+    }
+    kind, version = "ValidatingWebhookConfiguration", "admissionregistration.k8s.io/v1"
+    kubectl.create({"apiVersion": version, "kind": kind, "metadata": {"name": NAME}, "webhooks": [webhook]})
+    try:
+        scene.sync()
+    finally:
+        kubectl.run("delete", kind, NAME)
+    assert kubectl.find("radd", held_up) is None
+    assert kubectl.find("configmap", "wanted", other)

@@ -288,8 +288,8 @@ def _write_records(
         except ApiError as error:
             if error.status == 403:
                 raise
-            if not error.is_final:
-                # The server failed, which says nothing about the file.
+            if not (error.is_final or error.webhook_unavailable):
+                # The server failed, not the file. A webhook that is down stops no run: another add-on may mend it.
                 raise error.about(addon=name) from error
             info.order.remove(name)
             info.invalid.append(InvalidDefinition(sourced.file, name, f"{sourced.file}: {error.message}"))
