@@ -20,87 +20,89 @@ export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
 # Ansible refuses to start in a locale without UTF-8, and tools are to speak the language that the tests expect.
 export LC_ALL := $(if $(filter Darwin,$(shell uname)),en_US.UTF-8,C.UTF-8)
 unexport ANSIBLE_COLLECTIONS_PATH PYTHONPATH PYTHONHOME
+# Container images often set this. Every ansible-playbook run would then compile all of its Python again.
+unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help setup venv programs demo demo-down test test-unit test-long lint format build clean
+.PHONY: help setup binaries demo demo-down test test-unit test-long coverage lint format build clean
 
 help:
-	@echo "setup      virtual environment and the local cluster's programs"
-	@echo "demo       the story, on a private Kubernetes API in .local/demo"
-	@echo "demo-down  ends the demo's cluster"
-	@echo "test       unit and integration tests (test-unit: only the first)"
-	@echo "test-long  only the long tests: full counts, kills and faults, large add-ons, the longer stories, molecule"
-	@echo "lint       ruff, mypy, yamllint, ansible-lint, changelog fragments"
-	@echo "format     lets ruff put the Python files in order"
-	@echo "build      the collection's tarball, in .local/build"
-	@echo "clean      removes what the other targets made; programs in the user's cache folder stay"
+	@echo "demo         run the main workflow on a local Kubernetes control plane in .local/demo"
+	@echo "demo-down    stop the demo's cluster"
+	@echo "test         run all tests except the slow tier"
+	@echo "test-unit    run only the unit tests"
+	@echo "test-long    run the slow tier: kill points, request faults, parity with helm, scale, molecule"
+	@echo "lint         run ruff, mypy, yamllint, ansible-lint and the changelog check"
+	@echo "format       format the Python files"
+	@echo "build        build the collection's tarball in .local/build"
+	@echo "setup        install all development tools; the other targets install only what they need"
+	@echo "clean        remove everything the other targets created, except the downloaded binaries"
 
-setup: venv programs
+setup: $(VENV)/.dev binaries
 	@:
 
-venv: $(VENV)/.requirements $(LINK)
-	@:
+# Creates the virtual environment, or recreates it if its interpreter is gone.
+$(PY):
+	@for candidate in $(CANDIDATES); do \
+	  if "$$candidate" -c '$(USABLE)' >/dev/null 2>&1; then python="$$candidate"; break; fi; \
+	done; \
+	if [ -z "$${python:-}" ]; then \
+	  echo "Python 3.11 or newer with its venv module is required; tried: $(CANDIDATES)." >&2; \
+	  echo "Install one (on Debian and Ubuntu: python3 and python3-venv), or name it: make PYTHON=/path/to/python3" >&2; \
+	  exit 1; \
+	fi; \
+	echo "Creating $(VENV) with $$("$$python" --version)"; \
+	"$$python" -m venv --clear $(VENV) || { rm -rf $(VENV); exit 1; }
 
-# Without a usable interpreter, or with one that has gone since, the environment is made anew; packages are installed
-# only when a requirement file changed.
-$(VENV)/.requirements: requirements.txt requirements-dev.txt constraints.txt
-	@if ! $(PY) -c '$(USABLE)' 2>/dev/null; then \
-	  for candidate in $(CANDIDATES); do \
-	    if "$$candidate" -c '$(USABLE)' >/dev/null 2>&1; then python="$$candidate"; break; fi; \
-	  done; \
-	  if [ -z "$${python:-}" ]; then \
-	    echo "Python 3.11 or newer with its venv module is needed; tried: $(CANDIDATES)." >&2; \
-	    echo "Install one (on Debian and Ubuntu: python3 and python3-venv), or name it: make setup PYTHON=/path/to/python3" >&2; \
-	    exit 1; \
-	  fi; \
-	  echo "Making $(VENV) with $$("$$python" --version)"; \
-	  "$$python" -m venv --clear $(VENV); \
-	fi
-	@echo "Installing Python packages into $(VENV)"
-	@$(PY) -m pip install --quiet --disable-pip-version-check --requirement requirements-dev.txt
-	@touch $@
+# .demo, .test and .dev record that the requirement file of that name is installed. Most files of the kubernetes package
+# are never imported, so compiling on first use is faster.
+$(VENV)/.demo $(VENV)/.test $(VENV)/.dev: $(VENV)/.%: requirements.txt $(wildcard requirements/*.txt) | $(PY) $(LINK)
+	@echo "Installing requirements/$*.txt into $(VENV)"
+	@$(PY) -m pip install --quiet --disable-pip-version-check --no-compile --requirement requirements/$*.txt || { \
+	  echo "error: cannot install the Python packages. Check your network and free disk space, then try again." >&2; \
+	  exit 1; }
+	@touch $(VENV)/.demo $@
 
 # A collection is found by its place, ansible_collections/<namespace>/<name>; a link gives a checkout that place.
 $(LINK):
 	@mkdir -p $(@D)
 	@ln -sfn ../../.. $@
 
-programs: venv
-	@$(PY) -m local_cluster build >/dev/null
+binaries: $(VENV)/.demo
+	@$(PY) -m local_cluster binaries >/dev/null
 
-demo: setup
+demo: binaries
 	@$(PY) examples/demo.py
 
-demo-down: venv
+demo-down: $(VENV)/.demo
 	@$(PY) examples/demo.py --down
 
-# Three workers, each with a cluster of its own, whatever the machine: tests wait for controllers, so that two would leave
-# even two cores idle. A file's tests share what they set up. The files are taken in our order, not by how many tests they
-# have: the long ones come first, the unit tests last.
-WORKERS := --numprocesses 3 --dist loadfile --no-loadscope-reorder
+# Each worker has its own cluster. Tests often wait for controllers, so there are more workers than two cores.
+WORKERS ?= 3
+PYTEST = $(PY) -m pytest -q --numprocesses $(WORKERS) --dist loadfile --no-loadscope-reorder
 
-test: setup
-	@$(PY) -m pytest -q $(WORKERS) -m "not long" tests
+test: $(VENV)/.test binaries
+	@$(PYTEST) -m "not long"
 
-test-unit: setup
-	@$(PY) -m pytest -q $(WORKERS) -m "not long" tests/unit
+test-unit: $(VENV)/.test
+	@$(PYTEST) -m "not long" tests/unit
 
-test-long: setup
-	@$(PY) -m pytest -q $(WORKERS) -m long tests
+test-long: $(VENV)/.dev binaries
+	@$(PYTEST) -m long
 
-lint: venv
+lint: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --output-format concise .
 	@$(PY) -m ruff format --quiet --check --output-format concise .
-	@$(PY) -m mypy --no-error-summary $(LINK)/plugins $(wildcard tests local_cluster examples benchmarks)
+	@$(PY) -m mypy --no-error-summary $(LINK)/plugins tests local_cluster examples
 	@$(PY) -m yamllint --strict examples changelogs galaxy.yml
 	@ansible-lint --profile production --offline -q
 	@antsibull-changelog lint
 	@echo "lint: clean"
 
-format: venv
+format: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --fix .
 	@$(PY) -m ruff format --quiet .
 
-build: venv
+build: $(VENV)/.demo
 	@mkdir -p .local/build
 	@ansible-galaxy collection build --force --output-path .local/build
 

@@ -42,11 +42,10 @@ build_ignore:
   - benchmarks
   - changelogs/.plugin-cache.yaml
   - collections
-  - constraints.txt
   - examples
   - extensions
   - local_cluster
   - pyproject.toml
+  - requirements
   - requirements.txt
-  - requirements-dev.txt
   - tests

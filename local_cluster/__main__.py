@@ -1,4 +1,4 @@
-"""The commands: `python -m local_cluster up|down|status --dir DIR`, `build` and `programs`."""
+"""The commands: `python -m local_cluster up|down|status --dir DIR` and `binaries`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 from types import FrameType
 
-from .binaries import cache_folder, collect
+from .binaries import collect
 from .cluster import Cluster
 from .errors import LocalClusterError
 from .processes import INTERRUPTS
@@ -20,14 +20,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m local_cluster", description="A Kubernetes API on this machine.")
     commands = parser.add_subparsers(dest="command", required=True)
     for name, purpose in (
-        ("up", "start the cluster, from its data if there is any; builds missing programs"),
+        ("up", "start the cluster, from its data if there is any; downloads missing binaries"),
         ("down", "end all its processes; its data stays"),
         ("status", "tell what runs; exit code 1 unless everything does"),
     ):
         command = commands.add_parser(name, help=purpose, description=purpose)
         command.add_argument("--dir", type=Path, required=True, help="the cluster's folder")
-    commands.add_parser("build", help="find or build all programs, and print the folder of the built ones")
-    commands.add_parser("programs", help="the same, and print a line NAME=PATH for each program")
+    commands.add_parser("binaries", help="download missing binaries and print NAME=PATH for each binary")
     arguments = parser.parse_args()
 
     # `up` must clean up after itself also when something else than Ctrl-C ends it.
@@ -42,14 +41,14 @@ def main() -> int:
                 return down(Cluster(arguments.dir, tell))
             case "status":
                 return status(Cluster(arguments.dir, tell))
-            case "build":
-                collect(tell)
-                print(cache_folder())
             case _:
                 for name, path in collect(tell).items():
                     print(f"{name}={path}")
     except LocalClusterError as error:
         print(f"error: {error}", file=sys.stderr)
+        return 1
+    except OSError as error:
+        print(f"error: {error}. Check the free disk space and permissions, then try again.", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr)
@@ -85,7 +84,7 @@ def status(cluster: Cluster) -> int:
 
 
 def tell(line: str) -> None:
-    """Progress goes to standard error, so that what `build` and `programs` print can be used by other programs."""
+    """Progress goes to standard error, so that scripts can read the output of `binaries`."""
     print(f"local-cluster: {line}", file=sys.stderr, flush=True)
 
 

@@ -10,7 +10,7 @@ rules:
   # The cluster's own machinery, and this package (certificates.py gives it a name of its own).
   - level: None
     users:
-      - kwok
+      - kubelet
       - local-cluster
       - system:apiserver
       - system:kube-controller-manager

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
@@ -12,12 +13,11 @@ from pathlib import Path
 from . import components, kubeconfig, nodes, ports, users
 from .api_client import ApiClient
 from .binaries import collect
-from .certificates import COMPONENT_CLIENTS, Certificates
+from .certificates import Certificates
 from .errors import PortTakenError, StartError
 from .folder import ClusterFolder
 from .locks import exclusive
 from .processes import Component, Processes
-from .programs import SERVERS
 from .progress import Progress, say_nothing
 
 SECONDS_TO_START = 60.0
@@ -25,7 +25,7 @@ STARTS_ON_OTHER_PORTS = 4
 
 # In this order they are ended: nobody loses a server that is still in use.
 SHUTDOWN_ORDER: tuple[tuple[str, ...], ...] = (
-    ("kwok", "kube-scheduler", "kube-controller-manager"),
+    ("kubelet", "kube-scheduler", "kube-controller-manager"),
     ("kube-apiserver",),
     ("etcd",),
 )
@@ -84,12 +84,12 @@ class Cluster:
 
     @property
     def pod_log(self) -> Path:
-        """What `kubectl logs` shows for every pod; may be replaced, see `nodes.write_pod_log` for the format."""
+        """What `kubectl logs` shows for every pod; plain text that may be replaced at any time."""
         return self._folder.pod_log
 
     @cached_property
     def programs(self) -> Mapping[str, Path]:
-        """All programs by name (kubectl, helm, kustomize, …); builds what is missing."""
+        """All binaries by name (kubectl, helm, kustomize, …). Missing ones are downloaded."""
         return collect(self._progress)
 
     def up(self) -> bool:
@@ -98,8 +98,8 @@ class Cluster:
             with self._lock():
                 if self._runs():
                     return False
-        # Without the lock: a first build takes minutes, and `down` need not wait for it.
-        programs = collect(self._progress, SERVERS)
+        # Without the lock: `down` does not have to wait for a download.
+        programs = {**self.programs, "python": Path(sys.executable)}
         self._folder.create()
         with self._lock() as lock:
             if self._runs():
@@ -125,7 +125,6 @@ class Cluster:
 
         For tests of what goes on over a restart. Everything else keeps running.
         """
-        programs = collect(self._progress, SERVERS)
         with self._lock() as lock:
             chosen = ports.recorded(self._folder.ports)
             if chosen is None:
@@ -133,7 +132,7 @@ class Cluster:
             self._processes.kill("kube-apiserver")
             time.sleep(seconds_away)
             server = components.api_server(self._folder, self._certificates, chosen)
-            self._processes.start(server, programs[server.program], lock)
+            self._processes.start(server, self.programs[server.program], lock)
             self._wait_for(self._client(chosen, None).is_ready, "kube-apiserver", ("etcd", "kube-apiserver"))
 
     def status(self) -> Status:
@@ -170,12 +169,12 @@ class Cluster:
     def _start(self, programs: Mapping[str, Path], lock: int) -> None:
         folder, certificates = self._folder, self._certificates
         chosen = ports.choose(folder.ports)
-        certificates.make(programs["pki"])
+        certificates.generate()
         for user in users.USERS:
             kubeconfig.write(folder.user_kubeconfig(user), _server(chosen), certificates, user)
-        for client in COMPONENT_CLIENTS:
+        for client in ("kube-controller-manager", "kube-scheduler"):
             kubeconfig.write(folder.internal_kubeconfig(client), _server(chosen), certificates, client)
-        nodes.write_pod_log(folder.pod_log, folder.pod_logs_configuration)
+        nodes.write_default_log(folder.pod_log)
 
         def start(*wanted: Component) -> None:
             for component in wanted:
@@ -185,12 +184,12 @@ class Cluster:
         start(components.etcd(folder, certificates, chosen), components.api_server(folder, certificates, chosen))
         self._wait_for(self._client(chosen, None).is_ready, "kube-apiserver", ("etcd", "kube-apiserver"))
 
-        self._progress("starting kube-controller-manager, kube-scheduler and kwok")
-        nodes.prepare_leases(self._client(chosen))
+        self._progress("starting kube-controller-manager, kube-scheduler and the kubelet simulator")
+        nodes.reset_leases(self._client(chosen))
         start(
             components.controller_manager(folder, certificates),
             components.scheduler(folder),
-            components.kwok(folder, chosen),
+            components.kubelet(folder),
         )
         self._progress(f"waiting for {len(nodes.NAMES)} nodes and the controllers")
         self._settle(chosen)
@@ -199,8 +198,7 @@ class Cluster:
         """Creates what a cluster holds from its beginning, and waits until pods can run; may be repeated."""
         api = self._client(chosen)
         users.grant_rights(api)
-        nodes.create(api, chosen)
-        self._wait_for(lambda: nodes.are_ready(api), "kwok", COMPONENTS)
+        self._wait_for(lambda: nodes.are_ready(api), "kubelet", COMPONENTS)
         self._wait_for(lambda: users.namespaces_are_ready(api), "kube-controller-manager", COMPONENTS)
 
     def _wait_for(self, ready: Callable[[], bool], culprit: str, running: Sequence[str]) -> None:

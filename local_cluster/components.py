@@ -11,7 +11,6 @@ from .processes import Component
 
 PACKAGE = Path(__file__).resolve().parent
 SERVICE_NETWORK = "10.96.0.0/16"
-POD_NETWORK = "10.244.0.0/16"
 
 # Everything happens on this machine and nobody else is slowed down: no client-side throttling.
 REQUESTS_PER_SECOND = 5000
@@ -62,7 +61,7 @@ def api_server(folder: ClusterFolder, certificates: Certificates, ports: Ports) 
             "--endpoint-reconciler-type=none",
             "--allow-privileged=true",
             "--profiling=false",
-            # kwok's address; by default the server would look up the node's name.
+            # The kubelet's address; by default the server would look up the node's name.
             "--kubelet-preferred-address-types=InternalIP",
             f"--requestheader-client-ca-file={certificates.front_proxy_authority}",
             "--requestheader-allowed-names=front-proxy-client",
@@ -111,21 +110,5 @@ def scheduler(folder: ClusterFolder) -> Component:
     )
 
 
-def kwok(folder: ClusterFolder, ports: Ports) -> Component:
-    return Component(
-        name="kwok",
-        program="kwok",
-        arguments=(
-            f"--kubeconfig={folder.internal_kubeconfig('kwok')}",
-            "--manage-all-nodes",
-            f"--config={PACKAGE / 'stages.yaml'}",
-            f"--config={folder.pod_logs_configuration}",
-            # Without leases the controller manager takes the nodes for dead, and all pods for unready, every 50 s.
-            "--node-lease-duration-seconds=40",
-            f"--cidr={POD_NETWORK}",
-            "--node-ip=127.0.0.1",
-            f"--node-port={ports.kwok}",
-            # Without it, it would listen on all addresses of the machine.
-            f"--server-address=127.0.0.1:{ports.kwok}",
-        ),
-    )
+def kubelet(folder: ClusterFolder) -> Component:
+    return Component(name="kubelet", program="python", arguments=("-m", "local_cluster.kubelet", str(folder.path)))

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from enum import Enum, auto
+
 
 class LocalClusterError(Exception):
     """Base of everything this package raises on purpose. Its text is meant for people."""
@@ -11,12 +13,21 @@ class FolderError(LocalClusterError):
     """The folder cannot hold a cluster."""
 
 
-class ToolchainError(LocalClusterError):
-    """There is no usable Go toolchain."""
+class DownloadFailure(Enum):
+    """The reason why a binary could not be installed."""
+
+    NETWORK = auto()
+    UNAVAILABLE = auto()
+    CORRUPT = auto()
+    STORAGE = auto()
 
 
-class BuildError(LocalClusterError):
-    """A program could not be built."""
+class DownloadError(LocalClusterError):
+    """A binary could not be installed."""
+
+    def __init__(self, reason: DownloadFailure, message: str) -> None:
+        super().__init__(message)
+        self.reason = reason
 
 
 class StartError(LocalClusterError):
@@ -32,4 +43,8 @@ class StopError(LocalClusterError):
 
 
 class RequestError(LocalClusterError):
-    """The API server refused a request of this package."""
+    """A request to the API server failed. `status` is the HTTP status, or None if there was no response."""
+
+    def __init__(self, message: str, status: int | None = None) -> None:
+        super().__init__(message)
+        self.status = status

@@ -58,10 +58,6 @@ class ClusterFolder:
     def processes(self) -> Path:
         return self.internal / "processes"
 
-    @property
-    def pod_logs_configuration(self) -> Path:
-        return self.internal / "pod-logs.json"
-
     def user_kubeconfig(self, user: str) -> Path:
         """The kubeconfig of somebody who uses the cluster."""
         return self.admin_kubeconfig if user == "admin" else self.path / f"{user}.kubeconfig"

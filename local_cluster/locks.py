@@ -1,4 +1,4 @@
-"""Files as locks between processes: one build at a time, one `up` or `down` per cluster at a time."""
+"""Files as locks between processes: one download at a time, one `up` or `down` per cluster at a time."""
 
 from __future__ import annotations
 

@@ -22,7 +22,7 @@ class Ports:
 
     etcd: int
     api_server: int
-    kwok: int
+    kubelet: int
 
 
 def recorded(record: Path) -> Ports | None:

@@ -30,8 +30,8 @@ SECONDS_TO_BECOME = 5.0
 # record is complete: a `down` that gets the lock sees every process.
 RECORD_AND_BECOME = 'cd / && printf %s "$$" > "$0" && exec "$@" < /dev/null'
 
-# How Go, which all components are written in, words EADDRINUSE.
-PORT_TAKEN = "bind: address already in use"
+# The text of EADDRINUSE, in lower case.
+PORT_TAKEN = "address already in use"
 
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -112,7 +112,7 @@ class Processes:
             lines = self.log(name).read_text(errors="replace").splitlines()[-LOG_LINES:]
         except OSError:
             lines = []
-        kind = PortTakenError if any(PORT_TAKEN in line for line in lines) else StartError
+        kind = PortTakenError if any(PORT_TAKEN in line.lower() for line in lines) else StartError
         return kind("\n".join([f"{name} {what}; the end of {self.log(name)}:", *(lines or ["(it is empty)"])]))
 
     def stop(self, names: Sequence[str]) -> list[str]:
@@ -146,8 +146,10 @@ class Processes:
         return self.logs / f"{name}.log"
 
     def _environment(self) -> dict[str, str]:
-        """Nothing of the caller's: etcd takes options from the environment, kwok from a file in the home folder."""
-        return {"PATH": os.defpath, "HOME": str(self.records)}
+        """Build a minimal environment, because etcd would read options from the caller's."""
+        # Only what the kubelet simulator needs to start with this interpreter and to import this package.
+        libraries = {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
+        return {"PATH": os.defpath, "PYTHONPATH": str(Path(__file__).resolve().parents[1]), **libraries}
 
     def _recorded(self, name: str) -> int | None:
         try:

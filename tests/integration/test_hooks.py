@@ -280,7 +280,7 @@ def logs(bootstrapped: Cluster) -> Iterator[Callable[..., object]]:
     """Sets the lines that all pods log."""
     file = bootstrapped.pod_log
     usual = file.read_text()
-    yield lambda *lines: file.write_text("".join(f"2026-01-01T00:00:00.0Z stdout F {line}\n" for line in lines))
+    yield lambda *lines: file.write_text("".join(f"{line}\n" for line in lines))
     file.write_text(usual)
 
 

@@ -280,7 +280,7 @@ def test_two_clusters_start_side_by_side_though_both_want_the_same_ports(tmp_pat
     assert processes_that_name(folders[1]) == []
 
 
-@pytest.mark.parametrize("server", ["etcd", "api_server", "kwok"])
+@pytest.mark.parametrize("server", ["etcd", "api_server", "kubelet"])
 def test_a_start_that_loses_a_port_to_another_program_takes_other_ports(tmp_path: Path, server: str) -> None:
     folder = ClusterFolder(tmp_path / "cluster")
     taken: list[int] = []
@@ -323,7 +323,7 @@ def test_down_cleans_up_after_a_killed_start(tmp_path: Path) -> None:
 def test_up_completes_what_a_killed_start_left_undone(tmp_path: Path) -> None:
     folder = tmp_path / "cluster"
     start = subprocess.Popen([sys.executable, "-m", "local_cluster", "up", "--dir", folder], cwd=REPOSITORY)
-    wait_until((folder / "internal" / "processes" / "kwok.pid").exists, seconds=60)
+    wait_until((folder / "internal" / "processes" / "kubelet.pid").exists, seconds=60)
     start.kill()
     start.wait()
     cluster = Cluster(folder)

@@ -21,7 +21,7 @@ from tests.integration.kubectl import Kubectl, Object
 
 GROUP = "readiness.example.com"
 IN_LOG = "swordfish-that-a-program-logs"
-LOG = f"2026-01-01T00:00:00Z stdout F starting\n2026-01-01T00:00:01Z stdout F no login with {IN_LOG}\n"
+LOG = f"starting\nno login with {IN_LOG}\n"
 
 SHORT = 5
 """Seconds that is waited for what never becomes ready."""

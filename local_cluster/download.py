@@ -1,0 +1,160 @@
+"""Download conda-forge packages, verify them, and keep their binaries."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import hashlib
+import os
+import platform
+import shutil
+import sys
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from rattler import Channel, Client, Gateway, RepoDataRecord, Subdir, package_streaming
+from rattler.exceptions import GatewayError
+
+from .errors import DownloadError, DownloadFailure
+from .locks import exclusive
+from .progress import Progress
+
+CHANNEL = "conda-forge"
+MEGABYTE = 10**6
+SECONDS_BETWEEN_REPORTS = 2.0
+SECONDS_WITHOUT_DATA = 60.0
+# The archive and everything in it are on disk at the same time. Go binaries unpack to about six times their size.
+DISK_PER_ARCHIVE_BYTE = 8
+
+
+@dataclass(frozen=True)
+class Package:
+    """A package and the binaries to keep from it. They are statically linked, so dependencies are not installed."""
+
+    name: str
+    version: str
+    binaries: tuple[str, ...]
+
+    def __str__(self) -> str:
+        return f"{self.name} {self.version}"
+
+    def directory(self, cache: Path) -> Path:
+        """Return the directory that holds the binaries."""
+        return cache / f"{self.name}-{self.version}-{sys.platform}-{platform.machine()}"
+
+    def is_installed(self, cache: Path) -> bool:
+        """Return True if all binaries are in the cache."""
+        return all((self.directory(cache) / name).exists() for name in self.binaries)
+
+
+def install(packages: Sequence[Package], cache: Path, progress: Progress) -> None:
+    """Put the binaries of the missing packages into the cache.
+
+    A binary appears only when it is complete, so an interrupted call can be repeated. Concurrent calls wait for each
+    other. LOCAL_CLUSTER_CHANNEL can name a mirror of the channel.
+
+    Raises:
+        DownloadError: A package is unavailable or corrupt, or the cache is not writable.
+    """
+    if all(package.is_installed(cache) for package in packages):
+        return
+    scratch = cache / "partial"
+    try:
+        cache.mkdir(parents=True, exist_ok=True)
+        with exclusive(cache / "lock", lambda: progress("waiting for another download to finish")):
+            # A killed download may have left files behind.
+            shutil.rmtree(scratch, ignore_errors=True)
+            try:
+                missing = [package for package in packages if not package.is_installed(cache)]
+                asyncio.run(_install(missing, cache, scratch, progress))
+            finally:
+                shutil.rmtree(scratch, ignore_errors=True)
+    except OSError as error:
+        raise _storage_error(cache, str(error)) from error
+
+
+async def _install(packages: Sequence[Package], cache: Path, scratch: Path, progress: Progress) -> None:
+    client = Client.default_client()
+    records = await _look_up(packages, client, scratch / "index", progress)
+    needed = DISK_PER_ARCHIVE_BYTE * max((record.size or 0 for record in records), default=0)
+    if (free := shutil.disk_usage(cache).free) < needed:
+        raise _storage_error(cache, f"{free // MEGABYTE} MB free, {needed // MEGABYTE} MB needed")
+    for number, (package, record) in enumerate(zip(packages, records, strict=True), start=1):
+        unpacked = scratch / package.name
+        archive = scratch / record.file_name
+        await _download(record, client, archive, f"[{number}/{len(packages)}] {package}", progress)
+        package_streaming.extract(archive, unpacked)
+        package.directory(cache).mkdir(exist_ok=True)
+        for name in package.binaries:
+            (unpacked / "bin" / name).rename(package.directory(cache) / name)
+        shutil.rmtree(unpacked)
+        archive.unlink()
+
+
+async def _look_up(
+    packages: Sequence[Package], client: Client, index: Path, progress: Progress
+) -> list[RepoDataRecord]:
+    """Return the newest build of each package for this platform."""
+    channel, subdir = os.environ.get("LOCAL_CLUSTER_CHANNEL") or CHANNEL, Subdir.current()
+    progress(f"looking up {', '.join(map(str, packages))} in {CHANNEL}")
+    specs = [f"{package.name} =={package.version}" for package in packages]
+    try:
+        query = Gateway(index, client=client).query([Channel(channel)], [subdir], specs, recursive=False)
+        found = [record for records in await asyncio.wait_for(query, 5 * SECONDS_WITHOUT_DATA) for record in records]
+    except (GatewayError, TimeoutError) as error:
+        raise _network_error(f"cannot read the package index of {CHANNEL}", error) from error
+    newest = {record.name.normalized: record for record in sorted(found, key=lambda record: record.build_number)}
+    if unavailable := [str(package) for package in packages if package.name not in newest]:
+        raise DownloadError(
+            DownloadFailure.UNAVAILABLE,
+            f"{CHANNEL} has no build of {', '.join(unavailable)} for {subdir}. "
+            "Put the binaries for this platform into a directory and set KUBEBUILDER_ASSETS to its path.",
+        )
+    return [newest[package.name] for package in packages]
+
+
+async def _download(record: RepoDataRecord, client: Client, archive: Path, label: str, progress: Progress) -> None:
+    """Save the archive and compare it with the SHA-256 checksum in the channel's index."""
+    total = f"{(record.size or 0) / MEGABYTE:.0f} MB"
+    progress(f"{label}: downloading {total}")
+    archive.parent.mkdir(exist_ok=True)
+    archive.touch()
+    transfer = asyncio.ensure_future(package_streaming.download_to_path(client, record.url, archive))
+    size, last_growth = 0, time.monotonic()
+    while not (await asyncio.wait([transfer], timeout=SECONDS_BETWEEN_REPORTS))[0]:
+        if archive.stat().st_size > size:
+            size, last_growth = archive.stat().st_size, time.monotonic()
+        elif time.monotonic() - last_growth > SECONDS_WITHOUT_DATA:
+            transfer.cancel()
+            raise _network_error(f"cannot download {record.file_name}", TimeoutError())
+        progress(f"{label}: {size / MEGABYTE:.0f} of {total}")
+    if error := transfer.exception():
+        if os.strerror(errno.ENOSPC) in str(error):
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)) from error
+        raise _network_error(f"cannot download {record.file_name}", error) from error
+    with archive.open("rb") as content:
+        if hashlib.file_digest(content, "sha256").digest() != record.sha256:
+            raise DownloadError(
+                DownloadFailure.CORRUPT,
+                f"{record.file_name} does not match its SHA-256 checksum and was discarded. "
+                "Run the command again. If the error repeats, check your proxy or mirror.",
+            )
+
+
+def _network_error(action: str, error: BaseException) -> DownloadError:
+    cause = " ".join(str(error).split()) or "timed out"
+    return DownloadError(
+        DownloadFailure.NETWORK,
+        f"{action}: {cause}. Check your network and proxy settings, then run the command again. "
+        "To work offline, set KUBEBUILDER_ASSETS to a directory that contains the binaries.",
+    )
+
+
+def _storage_error(cache: Path, cause: str) -> DownloadError:
+    return DownloadError(
+        DownloadFailure.STORAGE,
+        f"cannot store the binaries in {cache}: {cause}. "
+        "Free up disk space or set XDG_CACHE_HOME to another directory, then run the command again.",
+    )

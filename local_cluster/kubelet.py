@@ -1,0 +1,156 @@
+"""Simulate the kubelets of all nodes: send heartbeats, advance pods, and serve their logs.
+
+`Cluster.up` runs this module as a process, with the cluster's directory as its argument.
+"""
+
+from __future__ import annotations
+
+import logging
+import queue
+import ssl
+import sys
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from http import HTTPStatus
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qs, urlsplit
+
+from . import nodes, ports
+from .api_client import ApiClient
+from .certificates import Certificates
+from .errors import RequestError
+from .folder import ClusterFolder
+from .pods import Event, Pod, Transition, next_transition, status_after
+
+# Without a resource version, a watch starts with one event for every existing pod.
+SCHEDULED_PODS = "/api/v1/pods?watch=true&fieldSelector=spec.nodeName!%3D"
+SECONDS_BEFORE_RETRY = 0.2
+
+log = logging.getLogger("kubelet")
+
+
+@dataclass(frozen=True)
+class _Pending:
+    pod: Pod
+    transition: Transition
+    deadline: float
+
+
+class PodWorker:
+    """Carries out each pod's next transition when its delay has passed."""
+
+    def __init__(self, api: ApiClient) -> None:
+        self._api = api
+        self._events: queue.SimpleQueue[dict[str, Any]] = queue.SimpleQueue()
+        self._pending: dict[str, _Pending] = {}
+
+    def watch(self) -> None:
+        """Queue pod events until the API server ends the watch."""
+        for event in self._api.watch(SCHEDULED_PODS):
+            if event["type"] != "ERROR":
+                self._events.put(event)
+
+    def run(self) -> None:
+        """Process events and transitions forever. Events come first, so a transition sees the newest pod."""
+        while True:
+            first = min(self._pending.values(), key=lambda pending: pending.deadline, default=None)
+            try:
+                self._observe(self._events.get(timeout=first and max(0.0, first.deadline - time.monotonic())))
+            except queue.Empty:
+                assert first is not None
+                self._carry_out(first)
+
+    def _observe(self, event: dict[str, Any]) -> None:
+        pod = event["object"]
+        earlier = self._pending.pop(pod["metadata"]["uid"], None)
+        if event["type"] != "DELETED" and (transition := next_transition(pod)):
+            # An unrelated change to the pod does not restart the delay.
+            deadline = time.monotonic() + transition.delay
+            if earlier and earlier.transition == transition:
+                deadline = earlier.deadline
+            self._pending[pod["metadata"]["uid"]] = _Pending(pod, transition, deadline)
+
+    def _carry_out(self, pending: _Pending) -> None:
+        metadata, event = pending.pod["metadata"], pending.transition.event
+        path = f"/api/v1/namespaces/{metadata['namespace']}/pods/{metadata['name']}"
+        del self._pending[metadata["uid"]]
+        preconditions = {"uid": metadata["uid"], "resourceVersion": metadata["resourceVersion"]}
+        try:
+            if event is Event.TERMINATE:
+                self._api.delete(path, {"gracePeriodSeconds": 0, "preconditions": preconditions})
+            else:
+                status = status_after(event, pending.pod, f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}")
+                self._api.patch(f"{path}/status", {"metadata": preconditions, "status": status})
+        except RequestError as error:
+            log.warning("%s", error)
+            # After a conflict or a deletion, the watch delivers the pod again.
+            if error.status not in (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT):
+                retry = time.monotonic() + SECONDS_BEFORE_RETRY
+                self._pending[metadata["uid"]] = _Pending(pending.pod, pending.transition, retry)
+
+
+def log_server(port: int, certificates: Certificates, pod_log: Path) -> ThreadingHTTPServer:
+    """Bind the server that answers the API server's log requests with the content of `pod_log`."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            url = urlsplit(self.path)
+            if not url.path.startswith("/containerLogs/"):
+                self.send_error(HTTPStatus.NOT_FOUND)
+                return
+            query = parse_qs(url.query)
+            lines = pod_log.read_bytes().splitlines(keepends=True)
+            if "tailLines" in query:
+                lines = lines[max(0, len(lines) - int(query["tailLines"][0])) :]
+            content = b"".join(lines)[: int(query["limitBytes"][0]) if "limitBytes" in query else None]
+            self.send_response(HTTPStatus.OK)
+            self.send_header("Content-Length", str(len(content)))
+            self.end_headers()
+            self.wfile.write(content)
+
+    server = ThreadingHTTPServer((nodes.ADDRESS, port), Handler)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificates.certificate("kubelet-server"), certificates.key("kubelet-server"))
+    server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+    return server
+
+
+def _repeat(task: Callable[[], None], interval: float) -> None:
+    """Run a task forever in a background thread, also across restarts of the API server."""
+
+    def loop() -> None:
+        while True:
+            try:
+                task()
+                time.sleep(interval)
+            except RequestError as error:
+                log.warning("%s", error)
+                time.sleep(SECONDS_BEFORE_RETRY)
+
+    threading.Thread(target=loop, daemon=True).start()
+
+
+def main(folder: ClusterFolder) -> None:
+    """Run the simulator until the process is terminated."""
+    logging.basicConfig(format="%(asctime)s %(message)s")
+    chosen, certificates = ports.recorded(folder.ports), Certificates(folder.certificates)
+    assert chosen is not None, "the cluster chooses its ports before it starts the simulator"
+    api = ApiClient(
+        chosen.api_server, certificates.authority, certificates.certificate("kubelet"), certificates.key("kubelet")
+    )
+    # Bind first: if the port is taken, the nodes must not become ready.
+    server = log_server(chosen.kubelet, certificates, folder.pod_log)
+    worker = PodWorker(api)
+    _repeat(server.serve_forever, 0)
+    _repeat(worker.watch, SECONDS_BEFORE_RETRY)
+    _repeat(lambda: nodes.heartbeat(api, chosen.kubelet), nodes.LEASE_SECONDS / 4)
+    worker.run()
+
+
+if __name__ == "__main__":
+    main(ClusterFolder(Path(sys.argv[1])))
