@@ -16,46 +16,52 @@ LINK := collections/ansible_collections/rendimiento/addons
 
 # ansible-lint and the playbooks start ansible's programs by name. Nothing of the user's own Ansible set-up takes part.
 export PATH := $(CURDIR)/$(VENV)/bin:$(PATH)
-export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
+export ANSIBLE_CONFIG := $(CURDIR)/ansible-dev.cfg
 # Ansible refuses to start in a locale without UTF-8, and tools are to speak the language that the tests expect.
 export LC_ALL := $(if $(filter Darwin,$(shell uname)),en_US.UTF-8,C.UTF-8)
 unexport ANSIBLE_COLLECTIONS_PATH PYTHONPATH PYTHONHOME
 # Container images often set this. Every ansible-playbook run would then compile all of its Python again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help setup binaries demo demo-down test test-unit test-long coverage lint format build clean
+.PHONY: help setup binaries demo demo-down test test-unit test-long test-versions coverage mutations lint format build clean
 
 help:
-	@echo "demo         run the main workflow on a local Kubernetes control plane in .local/demo"
-	@echo "demo-down    stop the demo's cluster"
-	@echo "test         run all tests except the slow tier"
-	@echo "test-unit    run only the unit tests"
-	@echo "test-long    run the slow tier: kill points, request faults, parity with helm, scale, molecule"
-	@echo "lint         run ruff, mypy, yamllint, ansible-lint and the changelog check"
-	@echo "format       format the Python files"
-	@echo "build        build the collection's tarball in .local/build"
-	@echo "setup        install all development tools; the other targets install only what they need"
-	@echo "clean        remove everything the other targets created, except the downloaded binaries"
+	@echo "demo           run the main workflow on a local Kubernetes control plane in .local/demo"
+	@echo "demo-down      stop the demo's cluster"
+	@echo "test           run all tests except the slow tier"
+	@echo "test-unit      run only the unit tests"
+	@echo "test-long      run the slow tier: kill points, request faults, parity with helm, scale, molecule"
+	@echo "test-versions  run the smoke tests with older Kubernetes and Helm, and the newest Python and ansible-core"
+	@echo "coverage       measure the branch coverage of test and test-long together"
+	@echo "mutations      check that the tests notice deliberate bugs in prune guards, gates and redaction"
+	@echo "lint           run ruff, mypy, yamllint, ansible-lint and the changelog check"
+	@echo "format         format the Python files"
+	@echo "build          build the collection's tarball in .local/build"
+	@echo "setup          install all development tools; the other targets install only what they need"
+	@echo "clean          remove everything the other targets created, except the downloaded binaries"
 
 setup: $(VENV)/.dev binaries
 	@:
 
-# Creates the virtual environment, or recreates it if its interpreter is gone.
-$(PY):
+# Recreate the virtual environment if its interpreter no longer runs, for example after a Python upgrade.
+$(shell $(PY) -c '' 2>/dev/null || rm -f $(VENV)/.created)
+
+$(VENV)/.created:
 	@for candidate in $(CANDIDATES); do \
 	  if "$$candidate" -c '$(USABLE)' >/dev/null 2>&1; then python="$$candidate"; break; fi; \
 	done; \
 	if [ -z "$${python:-}" ]; then \
 	  echo "Python 3.11 or newer with its venv module is required; tried: $(CANDIDATES)." >&2; \
-	  echo "Install one (on Debian and Ubuntu: python3 and python3-venv), or name it: make PYTHON=/path/to/python3" >&2; \
+	  echo "Install one (on Debian and Ubuntu: python3 and python3-venv), or name it: make $(MAKECMDGOALS) PYTHON=/path/to/python3" >&2; \
 	  exit 1; \
 	fi; \
 	echo "Creating $(VENV) with $$("$$python" --version)"; \
-	"$$python" -m venv --clear $(VENV) || { rm -rf $(VENV); exit 1; }
+	"$$python" -m venv --clear $(VENV)
+	@touch $@
 
 # .demo, .test and .dev record that the requirement file of that name is installed. Most files of the kubernetes package
 # are never imported, so compiling on first use is faster.
-$(VENV)/.demo $(VENV)/.test $(VENV)/.dev: $(VENV)/.%: requirements.txt $(wildcard requirements/*.txt) | $(PY) $(LINK)
+$(VENV)/.demo $(VENV)/.test $(VENV)/.dev: $(VENV)/.%: requirements.txt $(wildcard requirements/*.txt) $(VENV)/.created | $(LINK)
 	@echo "Installing requirements/$*.txt into $(VENV)"
 	@$(PY) -m pip install --quiet --disable-pip-version-check --no-compile --requirement requirements/$*.txt || { \
 	  echo "error: cannot install the Python packages. Check your network and free disk space, then try again." >&2; \
@@ -78,7 +84,8 @@ demo-down: $(VENV)/.demo
 
 # Each worker has its own cluster. Tests often wait for controllers, so there are more workers than two cores.
 WORKERS ?= 3
-PYTEST = $(PY) -m pytest -q --numprocesses $(WORKERS) --dist loadfile --no-loadscope-reorder
+PYTEST_OPTIONS = -q --numprocesses $(WORKERS) --dist loadfile --no-loadscope-reorder
+PYTEST = $(PY) -m pytest $(PYTEST_OPTIONS)
 
 test: $(VENV)/.test binaries
 	@$(PYTEST) -m "not long"
@@ -88,6 +95,32 @@ test-unit: $(VENV)/.test
 
 test-long: $(VENV)/.dev binaries
 	@$(PYTEST) -m long
+
+# The second set of versions. requirements/newest.txt pins ansible-core.
+NEWEST_PYTHON := 3.15.1
+NEWEST := .local/python-$(NEWEST_PYTHON)
+SECOND_SET := LOCAL_CLUSTER_KUBERNETES=1.29.4 LOCAL_CLUSTER_HELM=3.19.0 PATH="$(CURDIR)/$(NEWEST)/venv/bin:$$PATH"
+
+$(NEWEST)/.installed: requirements/newest.txt requirements/constraints.txt | $(VENV)/.demo
+	@echo "Installing Python $(NEWEST_PYTHON) and requirements/newest.txt into $(NEWEST)"
+	@rm -rf $(NEWEST)
+	@$(PY) -m tests.support.install_python $(NEWEST_PYTHON) $(NEWEST)/base
+	@$(NEWEST)/base/bin/python -m venv $(NEWEST)/venv
+	@$(NEWEST)/venv/bin/python -m pip install --quiet --disable-pip-version-check --no-compile --requirement $<
+	@touch $@
+
+test-versions: $(NEWEST)/.installed
+	@$(SECOND_SET) python -m local_cluster binaries >/dev/null
+	@$(SECOND_SET) $(subst $(PY),python,$(PYTEST)) -m smoke
+
+coverage: $(VENV)/.dev binaries
+	@rm -rf .local/coverage
+	@$(PY) -m coverage run -m pytest $(PYTEST_OPTIONS)
+	@$(PY) -m coverage combine --quiet
+	@$(PY) -m coverage report
+
+mutations: $(VENV)/.test binaries
+	@$(PY) -m tests.mutations $(ONLY)
 
 lint: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --output-format concise .

@@ -38,7 +38,7 @@ build_ignore:
   - "*.tar.gz"
   - Makefile
   - "*/__pycache__"
-  - ansible.cfg
+  - ansible-dev.cfg
   - benchmarks
   - changelogs/.plugin-cache.yaml
   - collections

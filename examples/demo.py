@@ -58,7 +58,7 @@ def environment() -> dict[str, str]:
     """This process's environment without the user's own set-up of Ansible, Kubernetes, Helm and git."""
     foreign = ("ANSIBLE_", "GIT_", "HELM_", "K8S_AUTH_", "KUBECONFIG", "PYTHONPATH")
     return {name: value for name, value in os.environ.items() if not name.startswith(foreign)} | {
-        "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"),
+        "ANSIBLE_CONFIG": str(ROOT / "ansible-dev.cfg"),
         "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "false",
         "ANSIBLE_NOCOLOR": "true",
         "GIT_CONFIG_GLOBAL": os.devnull,
@@ -176,7 +176,7 @@ def prepare() -> tuple[str, int]:
     :returns: the path of kubectl, and the port of the chart repository.
     """
     start_cluster()
-    programs = dict(line.split("=", 1) for line in local_cluster("programs").splitlines())
+    programs = dict(line.split("=", 1) for line in local_cluster("binaries").splitlines())
     kubectl, helm = programs["kubectl"], programs["helm"]
 
     run([helm, "package", ROOT / "examples" / "charts" / "certificates", "--destination", CHARTS])

@@ -8,8 +8,8 @@ from pathlib import Path
 from .download import Package, install
 from .progress import Progress, say_nothing
 
-KUBERNETES = os.environ.get("LOCAL_CLUSTER_KUBERNETES") or "1.34.3"
-HELM = os.environ.get("LOCAL_CLUSTER_HELM") or "4.2.0"
+KUBERNETES = os.environ.get("LOCAL_CLUSTER_KUBERNETES", "").removeprefix("v") or "1.34.3"
+HELM = os.environ.get("LOCAL_CLUSTER_HELM", "").removeprefix("v") or "4.2.0"
 
 PACKAGES = (
     Package("etcd", "3.4.16", ("etcd",)),
@@ -35,6 +35,9 @@ def collect(progress: Progress = say_nothing) -> dict[str, Path]:
     """
     provided = _provided()
     needed = [package for package in PACKAGES if not provided.keys() >= set(package.binaries)]
+    if "KUBEBUILDER_ASSETS" in os.environ and needed:
+        absent = [name for package in needed for name in package.binaries if name not in provided]
+        progress(f"not in KUBEBUILDER_ASSETS, so the pinned versions are used: {', '.join(absent)}")
     cache = cache_directory()
     install(needed, cache, progress)
     return {name: package.directory(cache) / name for package in needed for name in package.binaries} | provided

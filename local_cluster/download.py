@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from rattler import Channel, Client, Gateway, RepoDataRecord, Subdir, package_streaming
-from rattler.exceptions import GatewayError
+from rattler.exceptions import GatewayError, InvalidChannelError, InvalidMatchSpecError
 
 from .errors import DownloadError, DownloadFailure
 from .locks import exclusive
@@ -25,6 +25,7 @@ CHANNEL = "conda-forge"
 MEGABYTE = 10**6
 SECONDS_BETWEEN_REPORTS = 2.0
 SECONDS_WITHOUT_DATA = 60.0
+SECONDS_FOR_INDEX = 300.0
 # The archive and everything in it are on disk at the same time. Go binaries unpack to about six times their size.
 DISK_PER_ARCHIVE_BYTE = 8
 
@@ -84,7 +85,9 @@ async def _install(packages: Sequence[Package], cache: Path, scratch: Path, prog
     for number, (package, record) in enumerate(zip(packages, records, strict=True), start=1):
         unpacked = scratch / package.name
         archive = scratch / record.file_name
-        await _download(record, client, archive, f"[{number}/{len(packages)}] {package}", progress)
+        label = f"[{number}/{len(packages)}] {package}"
+        await _download(record, client, archive, label, progress)
+        progress(f"{label}: unpacking")
         package_streaming.extract(archive, unpacked)
         package.directory(cache).mkdir(exist_ok=True)
         for name in package.binaries:
@@ -98,19 +101,22 @@ async def _look_up(
 ) -> list[RepoDataRecord]:
     """Return the newest build of each package for this platform."""
     channel, subdir = os.environ.get("LOCAL_CLUSTER_CHANNEL") or CHANNEL, Subdir.current()
-    progress(f"looking up {', '.join(map(str, packages))} in {CHANNEL}")
+    progress(f"looking up {', '.join(map(str, packages))} in {channel}")
     specs = [f"{package.name} =={package.version}" for package in packages]
     try:
         query = Gateway(index, client=client).query([Channel(channel)], [subdir], specs, recursive=False)
-        found = [record for records in await asyncio.wait_for(query, 5 * SECONDS_WITHOUT_DATA) for record in records]
+        found = [record for records in await asyncio.wait_for(query, SECONDS_FOR_INDEX) for record in records]
     except (GatewayError, TimeoutError) as error:
-        raise _network_error(f"cannot read the package index of {CHANNEL}", error) from error
+        raise _transfer_error(f"cannot read the package index of {channel}", error) from error
+    except (InvalidChannelError, InvalidMatchSpecError) as error:
+        message = f"invalid channel or version: {error}. Check the LOCAL_CLUSTER_* variables."
+        raise DownloadError(DownloadFailure.UNAVAILABLE, message) from error
     newest = {record.name.normalized: record for record in sorted(found, key=lambda record: record.build_number)}
     if unavailable := [str(package) for package in packages if package.name not in newest]:
         raise DownloadError(
             DownloadFailure.UNAVAILABLE,
-            f"{CHANNEL} has no build of {', '.join(unavailable)} for {subdir}. "
-            "Put the binaries for this platform into a directory and set KUBEBUILDER_ASSETS to its path.",
+            f"{channel} has no build of {', '.join(unavailable)} for {subdir}. "
+            "Choose another version, or provide the binaries in the directory named by KUBEBUILDER_ASSETS.",
         )
     return [newest[package.name] for package in packages]
 
@@ -128,12 +134,10 @@ async def _download(record: RepoDataRecord, client: Client, archive: Path, label
             size, last_growth = archive.stat().st_size, time.monotonic()
         elif time.monotonic() - last_growth > SECONDS_WITHOUT_DATA:
             transfer.cancel()
-            raise _network_error(f"cannot download {record.file_name}", TimeoutError())
+            raise _transfer_error(f"cannot download {record.file_name}", TimeoutError())
         progress(f"{label}: {size / MEGABYTE:.0f} of {total}")
     if error := transfer.exception():
-        if os.strerror(errno.ENOSPC) in str(error):
-            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)) from error
-        raise _network_error(f"cannot download {record.file_name}", error) from error
+        raise _transfer_error(f"cannot download {record.file_name}", error) from error
     with archive.open("rb") as content:
         if hashlib.file_digest(content, "sha256").digest() != record.sha256:
             raise DownloadError(
@@ -143,12 +147,16 @@ async def _download(record: RepoDataRecord, client: Client, archive: Path, label
             )
 
 
-def _network_error(action: str, error: BaseException) -> DownloadError:
+def _transfer_error(action: str, error: BaseException) -> Exception:
+    """Classify a failed transfer. rattler reports a full disk only in the text of its error."""
     cause = " ".join(str(error).split()) or "timed out"
+    for number in (errno.ENOSPC, errno.EDQUOT):
+        if f"os error {number}" in cause or os.strerror(number) in cause:
+            return OSError(number, os.strerror(number))
     return DownloadError(
         DownloadFailure.NETWORK,
         f"{action}: {cause}. Check your network and proxy settings, then run the command again. "
-        "To work offline, set KUBEBUILDER_ASSETS to a directory that contains the binaries.",
+        "To work offline, provide all binaries in the directory named by KUBEBUILDER_ASSETS.",
     )
 
 

@@ -27,8 +27,9 @@ from .errors import RequestError
 from .folder import ClusterFolder
 from .pods import Event, Pod, Transition, next_transition, status_after
 
-# Without a resource version, a watch starts with one event for every existing pod.
-SCHEDULED_PODS = "/api/v1/pods?watch=true&fieldSelector=spec.nodeName!%3D"
+# The watch starts with one event for every existing pod. Without version 0, the API server would first wait for proof
+# that its cache is current, which etcd 3.4.16 cannot give.
+SCHEDULED_PODS = "/api/v1/pods?watch=true&resourceVersion=0&fieldSelector=spec.nodeName!%3D"
 SECONDS_BEFORE_RETRY = 0.2
 
 log = logging.getLogger("kubelet")
@@ -46,21 +47,23 @@ class PodWorker:
 
     def __init__(self, api: ApiClient) -> None:
         self._api = api
-        self._events: queue.SimpleQueue[dict[str, Any]] = queue.SimpleQueue()
+        self._events: queue.Queue[dict[str, Any]] = queue.Queue()
         self._pending: dict[str, _Pending] = {}
 
     def watch(self) -> None:
         """Queue pod events until the API server ends the watch."""
         for event in self._api.watch(SCHEDULED_PODS):
-            if event["type"] != "ERROR":
-                self._events.put(event)
+            if event["type"] == "ERROR":
+                raise RequestError(f"the watch failed: {event['object']}")
+            self._events.put(event)
 
     def run(self) -> None:
         """Process events and transitions forever. Events come first, so a transition sees the newest pod."""
         while True:
             first = min(self._pending.values(), key=lambda pending: pending.deadline, default=None)
+            timeout = max(0.0, first.deadline - time.monotonic()) if first else None
             try:
-                self._observe(self._events.get(timeout=first and max(0.0, first.deadline - time.monotonic())))
+                self._observe(self._events.get(timeout=timeout))
             except queue.Empty:
                 assert first is not None
                 self._carry_out(first)
@@ -128,8 +131,8 @@ def _repeat(task: Callable[[], None], interval: float) -> None:
             try:
                 task()
                 time.sleep(interval)
-            except RequestError as error:
-                log.warning("%s", error)
+            except Exception as error:
+                log.warning("%s", error, exc_info=not isinstance(error, RequestError))
                 time.sleep(SECONDS_BEFORE_RETRY)
 
     threading.Thread(target=loop, daemon=True).start()

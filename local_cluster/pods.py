@@ -1,13 +1,4 @@
-"""Decide what happens next to a simulated pod. No container ever runs.
-
-A pod becomes ready immediately. It then succeeds, unless its restart policy is `Always`. Metadata changes that:
-
-    label test.io/outcome: fail      the pod runs, then fails with exit code 3
-    label test.io/outcome: hang      the pod runs and never finishes
-    label test.io/outcome: unready   the containers crash, and the pod never becomes ready
-    annotation test.io/after         run time before the pod succeeds or fails, such as `3s` or `500ms`
-    annotation test.io/ready-after   delay before the pod becomes ready
-"""
+"""Decide what happens next to a simulated pod. README.md lists the labels and annotations that control it."""
 
 from __future__ import annotations
 
@@ -105,6 +96,7 @@ def status_after(event: Event, pod: Pod, now: str) -> dict[str, Any]:
             for each in spec.get("initContainers", [])
         ],
         "hostIP": ADDRESS,
+        "hostIPs": [{"ip": ADDRESS}],
         "podIP": address,
         "podIPs": [{"ip": address}],
     }

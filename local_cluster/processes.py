@@ -17,6 +17,7 @@ import time
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from .errors import PortTakenError, StartError, StopError
@@ -66,7 +67,8 @@ class Processes:
         # An interrupt before the record is complete would leave a process that the clean-up does not see.
         allowed = signal.pthread_sigmask(signal.SIG_BLOCK, INTERRUPTS)
         try:
-            child = os.posix_spawn(
+            spawn = partial(
+                os.posix_spawn,
                 "/bin/sh",
                 ["sh", "-c", RECORD_AND_BECOME, str(pid_file), str(program), *component.arguments],
                 self._environment(),
@@ -76,11 +78,16 @@ class Processes:
                     (os.POSIX_SPAWN_DUP2, 1, 2),
                     *((os.POSIX_SPAWN_CLOSE, descriptor) for descriptor in _inheritable()),
                 ],
-                # Out of reach of the terminal's Ctrl-C, and with all signals as programs expect them.
-                setsid=True,
+                # Restore the default signal handling.
                 setsigmask=[],
                 setsigdef=[*INTERRUPTS, signal.SIGPIPE],
             )
+            # Detach the process, so that Ctrl-C in the terminal does not reach it.
+            try:
+                child = spawn(setsid=True)
+            except NotImplementedError:
+                # Python builds for old C libraries, such as conda-forge's, can only create a process group.
+                child = spawn(setpgroup=0)
             _children.add(child)
             while self._recorded(component.name) != child:
                 if _has_ended(child):

@@ -22,7 +22,6 @@ except ImportError:
 
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator, ValidationResult
-from ansible.module_utils.common.parameters import remove_values
 from ansible.module_utils.errors import UnsupportedError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
@@ -31,6 +30,7 @@ from ..module_utils.cluster.kubeconfig_files import VAULT_HEADER, refuse_content
 from ..module_utils.entry_points.interruption import interruptible
 from ..module_utils.entry_points.invocation import EntryPoint, Invocation, failed
 from ..module_utils.entry_points.module import missing_library
+from ..module_utils.entry_points.no_log import mask_no_log_values
 from ..module_utils.entry_points.options import FILE_OPTIONS, refuse_wrong_types
 from ..module_utils.model.errors import AddonError
 
@@ -133,5 +133,5 @@ class AddonAction(ActionBase):
 
     @staticmethod
     def _masked(result: dict[str, Any], validated: ValidationResult) -> dict[str, Any]:
-        masked: dict[str, Any] = remove_values(result, validated._no_log_values)
+        masked: dict[str, Any] = mask_no_log_values(result, validated._no_log_values)
         return masked

@@ -1,9 +1,11 @@
-"""The layers of the collection's Python: an import only ever points downwards."""
+"""Check the import rules between the collection's layers, and that every Python file has a docstring."""
 
 from __future__ import annotations
 
 import ast
+import tokenize
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
@@ -19,72 +21,86 @@ BELOW = {
     "steps": {"model", "cache", "programs", "cluster", "repository"},
     "entry_points": {"model", "cache", "programs", "cluster", "repository", "steps"},
 }
-"""Each layer with those that it may import."""
+"""The layers that each layer may import."""
 
-REACHES_OUT = {"http", "kubernetes", "requests", "socket", "ssl", "subprocess", "urllib3"}
-"""Libraries that talk to something outside of the process; files of the run directory are the model's own."""
+IO_LIBRARIES = {"http", "kubernetes", "requests", "socket", "ssl", "subprocess", "urllib3"}
+"""Libraries that use the network or start processes. The model may access the files of the run directory."""
 
 VAGUE_NAMES = {"common", "helper", "helpers", "manager", "misc", "util", "utils"}
 
-PYTHON_FILES = sorted(
-    path
-    for folder in ("plugins", "local_cluster", "examples", "tests", "benchmarks")
-    for path in (ROOT / folder).rglob("*.py")
-)
-CORE_FILES = sorted(CORE.rglob("*.py"))
+
+@dataclass(frozen=True)
+class Import:
+    """An import statement in ``plugins/module_utils``.
+
+    Attributes:
+        target: The top-level package of an absolute import, or the layer of a relative one.
+    """
+
+    location: str
+    layer: str
+    target: str
+    relative: bool
+    in_function: bool
 
 
-def name_of(path: Path) -> str:
-    return str(path.relative_to(ROOT))
+def import_statements(node: ast.AST, in_function: bool = False) -> Iterator[tuple[ast.Import | ast.ImportFrom, bool]]:
+    for child in ast.iter_child_nodes(node):
+        if isinstance(child, ast.Import | ast.ImportFrom):
+            yield child, in_function
+        elif not isinstance(child, ast.expr):
+            yield from import_statements(child, in_function or isinstance(child, ast.FunctionDef))
 
 
-def imports_of(path: Path) -> Iterator[tuple[str, ...]]:
-    """What a file imports: absolute names as words, relative ones from ``plugins/module_utils`` with a leading dot."""
-    package = path.relative_to(CORE).parent.parts
-    for node in ast.walk(ast.parse(path.read_text())):
-        if isinstance(node, ast.Import):
-            yield from (tuple(alias.name.split(".")) for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            module = tuple((node.module or "").split(".")) if node.module else ()
-            if node.level == 0:
-                yield module
-            else:
-                yield (".", *package[: len(package) - node.level + 1], *module)
+def imports_of(path: Path) -> Iterator[Import]:
+    parts = path.relative_to(CORE).parts
+    for node, in_function in import_statements(ast.parse(path.read_text())):
+        location = f"{'/'.join(parts)}:{node.lineno}"
+        level = node.level if isinstance(node, ast.ImportFrom) else 0
+        package = parts[:-level] if level else ()
+        module = node.module if isinstance(node, ast.ImportFrom) else None
+        for name in [module] if module else [alias.name for alias in node.names]:
+            yield Import(location, parts[0], (*package, *name.split("."))[0], level > 0, in_function)
 
 
-@pytest.mark.parametrize("path", CORE_FILES, ids=name_of)
-def test_imports_point_downwards(path: Path) -> None:
-    layer = path.relative_to(CORE).parts[0]
-    if layer == "__init__.py":
-        return
-    for words in imports_of(path):
-        if words[0] == ".":
-            assert words[1] in BELOW[layer] | {layer}, f"imports {'.'.join(words[1:])}"
-        else:
-            assert words[0] != "ansible_collections", "imports of the collection are relative in module_utils"
+@pytest.fixture(scope="module")
+def imports() -> list[Import]:
+    found = [item for path in sorted(CORE.rglob("*.py")) for item in imports_of(path)]
+    assert {item.layer for item in found} == BELOW.keys()
+    return found
 
 
-@pytest.mark.parametrize("path", CORE_FILES, ids=name_of)
-def test_only_entry_points_know_ansible(path: Path) -> None:
-    if path.relative_to(CORE).parts[0] != "entry_points":
-        assert "ansible" not in {words[0] for words in imports_of(path)}
+def test_layers_import_only_lower_layers(imports: list[Import]) -> None:
+    assert [item for item in imports if item.relative and item.target not in {item.layer, *BELOW[item.layer]}] == []
 
 
-@pytest.mark.parametrize("path", sorted((CORE / "model").rglob("*.py")), ids=name_of)
-def test_the_model_does_not_reach_out(path: Path) -> None:
-    assert not REACHES_OUT & {words[0] for words in imports_of(path)}
+def test_module_utils_use_relative_imports(imports: list[Import]) -> None:
+    assert [item for item in imports if item.target == "ansible_collections"] == []
 
 
-@pytest.mark.parametrize("path", CORE_FILES, ids=name_of)
-def test_imports_stand_at_the_top(path: Path) -> None:
-    """Each task is a new fork of the controller: an import inside a function is paid by every one of them."""
-    functions = [node for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.FunctionDef)]
-    inside = [node for function in functions for node in ast.walk(function)]
-    assert not [node.lineno for node in inside if isinstance(node, ast.Import | ast.ImportFrom)]
+def test_only_entry_points_import_ansible(imports: list[Import]) -> None:
+    assert [item for item in imports if item.target == "ansible" and item.layer != "entry_points"] == []
 
 
-@pytest.mark.parametrize("path", PYTHON_FILES, ids=name_of)
-def test_files_say_what_they_are_for(path: Path) -> None:
-    text = path.read_text()
-    assert (path.name == "__init__.py" and not text) or ast.get_docstring(ast.parse(text))
-    assert path.stem.strip("_") not in VAGUE_NAMES
+def test_model_imports_no_network_or_process_library(imports: list[Import]) -> None:
+    assert [item for item in imports if item.layer == "model" and item.target in IO_LIBRARIES] == []
+
+
+def test_no_imports_inside_functions(imports: list[Import]) -> None:
+    """Each task is a new fork of the controller, so every task would pay for such an import again."""
+    assert [item for item in imports if item.in_function] == []
+
+
+def is_documented(path: Path) -> bool:
+    """Return whether the file starts with a docstring or is an empty ``__init__.py``."""
+    with tokenize.open(path) as file:
+        tokens = tokenize.generate_tokens(file.readline)
+        first = next(token for token in tokens if token.type not in (tokenize.COMMENT, tokenize.NL))
+    return first.type == tokenize.STRING or (path.name == "__init__.py" and first.type == tokenize.ENDMARKER)
+
+
+def test_python_files_have_docstring_and_specific_name() -> None:
+    directories = ("plugins", "local_cluster", "examples", "tests", "benchmarks")
+    files = [path for directory in directories for path in (ROOT / directory).rglob("*.py")]
+    assert [path for path in files if not is_documented(path)] == []
+    assert [path for path in files if path.stem.strip("_") in VAGUE_NAMES] == []

@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..model.errors import CacheError
+from ..model.timeouts import poll_until
 
 _MIB = 1024 * 1024
 
@@ -140,24 +141,20 @@ class CacheFolder:
         :raises CacheError: when it is still locked after that many seconds.
         """
         place = self.path / "locks" / f"{area}-{self._place(area, key).name}"
-        until, waits = time.monotonic() + seconds, False
         try:
             place.parent.mkdir(mode=0o700, exist_ok=True)
             descriptor = os.open(place, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
         except OSError as error:
             raise CacheError(f"can't be made: {error.strerror}", subject=str(place), hint=_HINT) from error
         try:
-            while not _locked(descriptor, place):
-                if not waits:
-                    waits = True
-                    waiting()
-                if time.monotonic() >= until:
+            if not _locked(descriptor, place):
+                waiting()
+                if not poll_until(lambda: _locked(descriptor, place), bool, timeout=seconds, interval=_POLL_SECONDS):
                     raise CacheError(
                         f"another run holds this part of the cache for more than {seconds:g} s",
                         subject=str(self.path),
                         hint="wait for the other run to end",
                     )
-                time.sleep(_POLL_SECONDS)
             yield
         finally:
             os.close(descriptor)

@@ -27,10 +27,12 @@ from urllib.parse import quote, urlencode
 from ..model.errors import ClusterError, CredentialError, UnreachableError
 from ..model.names import FIELD_MANAGER
 from ..model.objects import Manifest
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from .access import Credential
 from .api_error import REFUSED_RIGHT, ApiError, Cause, FieldConflict
 from .connections import Connections
 from .proxy import proxy_headers, proxy_name, proxy_towards
+from .tls import verify_like_kubectl
 from .write_permit import WritePermit
 
 try:
@@ -55,14 +57,9 @@ __all__ = [
 ]
 
 CONNECT_TIMEOUT = 5.0
-READ_TIMEOUT = 65.0
-"""Seconds. The server itself gives up after 60, and says then what it waited for."""
-
-RETRY_WINDOW = 30.0
-"""Seconds from the first try of a request after which it is not repeated."""
 
 FIRST_CONTACT_WINDOW = 4.0
-"""The same before anything was ever answered: that is a wrong address more often than a restarting server.
+"""The retry window before the first response, when a wrong address is more likely than a restarting server.
 
 It also holds once a server was given up, until it answers again: what a run still has to do then ends soon.
 """
@@ -111,7 +108,7 @@ class Client:
     :param files: folder with mode 0700 in which a client certificate is written, mode 0600; without it one is made
         when needed, and removed with the client.
     :param on_unauthorized: gives a fresh login for the one that the server no longer accepts; called once per login.
-    :param retry_window: seconds, see ``RETRY_WINDOW``. :param read_timeout: see ``READ_TIMEOUT``.
+    :param retry_window: overrides ``timeouts.retry_window``.
     :param answered: whether the server has answered others of this run.
     :param on_given_up: called when it did not answer for all of that time.
     :param reads_only: send nothing but reads: no dry run, and no question that is asked with a POST.
@@ -126,8 +123,8 @@ class Client:
         workers: int = 8,
         files: Path | None = None,
         on_unauthorized: Callable[[Credential], Credential] | None = None,
-        retry_window: float = RETRY_WINDOW,
-        read_timeout: float = READ_TIMEOUT,
+        timeouts: Timeouts = DEFAULT_TIMEOUTS,
+        retry_window: float | None = None,
         answered: bool = False,
         on_given_up: Callable[[], None] = lambda: None,
         reads_only: bool = False,
@@ -136,8 +133,9 @@ class Client:
         self.impersonate = impersonate
         self.workers = workers
         self.reads_only = reads_only
-        self.retry_window = retry_window
-        self.read_timeout = read_timeout
+        self.retry_window = timeouts.retry_window if retry_window is None else retry_window
+        self.read_timeout = timeouts.read
+        self._backoff = timeouts.retry_backoff
         self._files = files
         self._on_unauthorized = on_unauthorized
         self._on_given_up = on_given_up
@@ -179,6 +177,7 @@ class Client:
             headers["Impersonate-User"] = self.impersonate
         # What is no address is told once it is asked.
         with suppress(urllib3.exceptions.LocationValueError):
+            verify_like_kubectl(pool, credential)
             self._connections.follow(pool, credential.host)
         # One assignment: other threads see the old login or the new one, never parts of both.
         self._connection = (credential, pool, headers)
@@ -245,7 +244,7 @@ class Client:
                 if exists:
                     raise
                 unsure = True
-                self._rest(_pause(1, None), stores=True)
+                self._rest(_pause(1, None, self._backoff), stores=True)
             else:
                 return made
 
@@ -383,7 +382,7 @@ class Client:
                 problem = error
                 again = error.may_pass and (repeatable or error.not_sent)
                 unsure = unsure or not error.not_sent
-            wait = _pause(tries, problem.retry_after)
+            wait = _pause(tries, problem.retry_after, self._backoff)
             window = self.retry_window if self._answered else min(FIRST_CONTACT_WINDOW, self.retry_window)
             if retry and again and time.monotonic() - start + wait <= window and (self._answered or tries < 3):
                 self._rest(wait, stores=stores)
@@ -592,9 +591,9 @@ def _tries(error: ApiError) -> float:
     return FEW_TRIES if error.seldom_mends else float("inf")
 
 
-def _pause(tries: int, wanted: float | None) -> float:
+def _pause(tries: int, wanted: float | None, backoff: float) -> float:
     """Seconds until the next try: twice as long each time, as long as the server asks for, and never in step."""
-    backing_off: float = 0.2 * 2 ** min(tries - 1, 4)
+    backing_off: float = backoff * 2 ** min(tries - 1, 4)
     return max(backing_off, wanted or 0.0) * random.uniform(0.9, 1.3)
 
 

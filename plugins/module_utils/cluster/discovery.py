@@ -138,7 +138,7 @@ class Discovery:
 def discover(client: Client) -> Discovery:
     """Asks the server, with three requests in all.
 
-    :raises ClusterError: it is older than Kubernetes 1.27 and has no aggregated discovery; or as ``Client.request``.
+    :raises ClusterError: it is too old for aggregated discovery; or as ``Client.request``.
     """
     version = client.get("/version").body
     if not isinstance(version, dict) or "gitVersion" not in version:
@@ -155,7 +155,7 @@ def discover(client: Client) -> Discovery:
         if body.get("kind") != "APIGroupDiscoveryList":
             raise ClusterError(
                 f"the API server {client.host} ({server_version}) has no aggregated discovery",
-                hint="use Kubernetes 1.27 or newer",
+                hint="use Kubernetes 1.29 or newer",
             )
         lists += body.get("items") or []
     return read_discovery(server_version, lists)

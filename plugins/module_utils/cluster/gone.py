@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Callable
 
 from ..model.finalizers import what_holds
 from ..model.objects import Manifest
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts, poll_until
 from .client import Client
 from .readiness_progress import Pace
 
@@ -22,22 +22,30 @@ def wait_until_gone(
     timeout: float,
     progress: Callable[[str], None],
     stop: threading.Event | None = None,
+    timeouts: Timeouts = DEFAULT_TIMEOUTS,
 ) -> Manifest | None:
     """Look until the object of that uid does not exist any more; another one of its name does not count.
 
-    :param progress: gets a line every 5 s.
+    :param progress: gets a line every ``timeouts.progress`` seconds.
     :returns: ``None`` when it is gone; what it was last when ``timeout`` seconds are over, or ``stop`` is set.
     :raises ClusterError: as ``Client.request``.
     """
-    start, pace = time.monotonic(), Pace()
-    pause, stop = _FIRST_PAUSE, stop or threading.Event()
-    while True:
+    pace = Pace(timeouts.progress)
+
+    def remaining() -> Manifest | None:
         live = client.find(path)
-        if live is None or live["metadata"]["uid"] != uid:
-            return None
-        now = time.monotonic()
-        if now - start >= timeout or stop.wait(pause):
-            return live
-        if pace.is_due():
-            progress(f"waiting until it is gone, {now - start:.0f} s: {what_holds(live) or 'nothing holds it'}")
-        pause = min(pause * 1.5, _LONGEST_PAUSE)
+        return live if live is not None and live["metadata"]["uid"] == uid else None
+
+    def report(live: Manifest | None, elapsed: float) -> None:
+        if live is not None and pace.is_due():
+            progress(f"waiting until it is gone, {elapsed:.0f} s: {what_holds(live) or 'nothing holds it'}")
+
+    return poll_until(
+        remaining,
+        lambda live: live is None,
+        timeout=timeout,
+        interval=_FIRST_PAUSE,
+        max_interval=_LONGEST_PAUSE,
+        on_retry=report,
+        sleep=(stop or threading.Event()).wait,
+    )

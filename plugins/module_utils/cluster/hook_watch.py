@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from collections.abc import Callable
@@ -14,23 +15,15 @@ from ..model.jobs import end_of
 from ..model.names import HOOK_LABEL
 from ..model.objects import Manifest, ObjectKey, resource_version_of
 from ..model.shapes import mapping_of, mappings_of
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from .client import Client
 from .discovery import Resource, path_of
 from .pod_reports import Hide, pods_of, trouble_of_pod
 from .readiness_progress import Lines
 from .readiness_rules import Readiness
 
-_WATCH_SECONDS = 2
-"""Then the pods are looked at, of which the watch tells nothing."""
-
 _START_SHARE = 0.25
 """Of its time, a hook may spend so much on one obstacle to its start: a node may have to be added for it."""
-
-_REFUSED_SECONDS = 30.0
-"""The same at most when its pods are refused: the Job controller has tried five times by then."""
-
-_SUSPENDED_SECONDS = 3.0
-"""A queue such as Kueue suspends every Job for a moment."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,10 +66,11 @@ class HookWatch:
     progress: Callable[[str], None]
     on_pods: Callable[[list[Manifest]], None]
     hide: Hide
+    timeouts: Timeouts = DEFAULT_TIMEOUTS
 
     def wait(self) -> Ending:
         """:raises ClusterError: the object can't be read."""
-        lines = Lines(self.progress)
+        lines = Lines(self.progress, self.timeouts)
         obstacle, met = "", 0.0
         while True:
             live = self._look()
@@ -85,7 +79,7 @@ class HookWatch:
                 return self._ending(last) if last else Ending("Vanished")
             if end_of(live):
                 return self._ending(live)
-            standing = standing_of(live, self._pods(live), self._refusal, self.seconds, self.hide)
+            standing = standing_of(live, self._pods(live), self._refusal, self.seconds, self.hide, self.timeouts)
             if standing.obstacle != obstacle:
                 obstacle, met = standing.obstacle, lines.elapsed
             if obstacle and lines.elapsed - met >= standing.patience:
@@ -112,10 +106,11 @@ class HookWatch:
 
     def _listen(self) -> Manifest | None:
         """The state in which it ended or was deleted, when that has happened since the last look, or happens soon."""
-        until = time.monotonic() + _WATCH_SECONDS
+        seconds = math.ceil(self.timeouts.hook_watch)
+        until = time.monotonic() + seconds
         # What a broken watch misses, the next look finds.
         with suppress(ClusterError):
-            for event in self.client.watch(self._collection, self.since, f"{HOOK_LABEL}={self.addon}", _WATCH_SECONDS):
+            for event in self.client.watch(self._collection, self.since, f"{HOOK_LABEL}={self.addon}", seconds):
                 state: Manifest = event["object"]
                 if mapping_of(state.get("metadata")).get("uid") != self.uid:
                     continue
@@ -155,7 +150,12 @@ class HookWatch:
 
 
 def standing_of(
-    live: Manifest, pods: list[Manifest], refusal: Callable[[], str], seconds: float, hide: Hide
+    live: Manifest,
+    pods: list[Manifest],
+    refusal: Callable[[], str],
+    seconds: float,
+    hide: Hide,
+    timeouts: Timeouts = DEFAULT_TIMEOUTS,
 ) -> Standing:
     """Of a Job or Pod that has not ended, and that has so many seconds in all.
 
@@ -163,10 +163,10 @@ def standing_of(
     """
     patience = seconds * _START_SHARE
     if mapping_of(live.get("spec")).get("suspend"):
-        return Standing("it is suspended, so it does not start", "suspended", _SUSPENDED_SECONDS)
+        return Standing("it is suspended, so it does not start", "suspended", timeouts.suspended_grace)
     if not pods:
         if not mapping_of(live.get("status")).get("active") and (refused := refusal()):
-            return Standing(f"it does not start: {refused}", "refused", min(patience, _REFUSED_SECONDS))
+            return Standing(f"it does not start: {refused}", "refused", min(patience, timeouts.rejected_pods_grace))
         return Standing("it has no pod")
     active = [pod for pod in pods if not end_of(pod)]
     for pod in active:

@@ -16,6 +16,7 @@ from ..model.errors import UnreachableError
 from ..model.normalise import kinds_of_definition
 from ..model.objects import GroupKind, Manifest, key_of
 from ..model.ready_rules import ReadyRule, rules_about
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from .api_error import ApiError
 from .client import Client
 from .pod_reports import is_workload, trouble_of_workload
@@ -24,12 +25,6 @@ from .readiness_rules import Readiness, assess, assess_by, is_ready_once_stored
 _SELECTED_NODE = "volume.kubernetes.io/selected-node"
 """The scheduler puts it on a claim when a pod that uses it gets a node."""
 
-_SECONDS_BETWEEN_PODS = 10.0
-"""A workload that is not ready for so long has its pods looked at, and again after as many."""
-
-_SECONDS_UNTIL_SERVED = 0.2
-_SECONDS_BETWEEN_EVENTS = 2.0
-
 
 class LiveRules:
     """Says of an object whether it is ready; may be called by several threads.
@@ -37,7 +32,10 @@ class LiveRules:
     :param rules: those of the definition, each instead of what is built in for its kind.
     """
 
-    def __init__(self, client: Client, rules: Iterable[ReadyRule] = ()) -> None:
+    def __init__(
+        self, client: Client, rules: Iterable[ReadyRule] = (), *, timeouts: Timeouts = DEFAULT_TIMEOUTS
+    ) -> None:
+        self._timeouts = timeouts
         self._client = client
         self._rules = list(rules)
         self._mutex = threading.Lock()
@@ -55,7 +53,7 @@ class LiveRules:
         group_kind = key_of(manifest).group_kind
         if rules := rules_about(self._rules, group_kind):
             return assess_by(rules, manifest)
-        readiness = assess(manifest)
+        readiness = assess(manifest, self._timeouts)
         match group_kind:
             case ("", "PersistentVolumeClaim") if readiness.state == "waiting":
                 return self._with_consumer(manifest, readiness)
@@ -76,7 +74,7 @@ class LiveRules:
         else:
             waits = self._is_told_to_wait(metadata)
             # An event comes after the claim, and changes nothing in it.
-            readiness = replace(readiness, again=_SECONDS_BETWEEN_EVENTS)
+            readiness = replace(readiness, again=self._timeouts.event_check)
         return Readiness("ready", "it waits for its first consumer") if waits else readiness
 
     def _classes_for_consumers(self) -> frozenset[str] | None:
@@ -109,17 +107,17 @@ class LiveRules:
             except (ApiError, UnreachableError):
                 served = False
             if not served:
-                return Readiness("waiting", f"{version} is not served yet", _SECONDS_UNTIL_SERVED)
+                return Readiness("waiting", f"{version} is not served yet", self._timeouts.poll)
         return Readiness("ready")
 
     def _with_pods(self, workload: Manifest, readiness: Readiness) -> Readiness:
         """The same with what is wrong with its pods, looked at now and then; failed when no pod can ever start."""
         uid, now = workload["metadata"]["uid"], time.monotonic()
         with self._mutex:
-            due = self._pods_due.setdefault(uid, now + _SECONDS_BETWEEN_PODS)
+            due = self._pods_due.setdefault(uid, now + self._timeouts.pod_check)
             looks = now >= due
             if looks:
-                self._pods_due[uid] = now + _SECONDS_BETWEEN_PODS
+                self._pods_due[uid] = now + self._timeouts.pod_check
         if looks:
             trouble = trouble_of_workload(self._client, workload)
             if trouble is None:

@@ -6,13 +6,8 @@ import time
 from collections.abc import Callable, Mapping
 
 from ..model.objects import ObjectKey
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from .readiness_rules import Readiness
-
-PROGRESS_SECONDS = 5.0
-"""Seconds between two lines of progress that say the same."""
-
-NEWS_SECONDS = 2.0
-"""The same when there is something new, and before the first one: a wait that is over by then needs no words."""
 
 _PART_OF_A_LONG_WAIT = 4
 """The same is said again after a quarter of the wait so far, if that is longer: five minutes take about 15 lines."""
@@ -21,15 +16,16 @@ _NAMED = 3
 
 
 class Pace:
-    """Lets a line of progress pass every ``PROGRESS_SECONDS``; the first ones begin now."""
+    """Lets a line of progress pass every ``seconds``, counted from now."""
 
-    def __init__(self) -> None:
+    def __init__(self, seconds: float = DEFAULT_TIMEOUTS.progress) -> None:
+        self._seconds = seconds
         self._told = time.monotonic()
 
     def is_due(self) -> bool:
         """Whether it is time for one, which counts as told then."""
         now = time.monotonic()
-        due = now - self._told >= PROGRESS_SECONDS
+        due = now - self._told >= self._seconds
         if due:
             self._told = now
         return due
@@ -38,8 +34,9 @@ class Pace:
 class Lines:
     """The lines of one wait, which begins now."""
 
-    def __init__(self, progress: Callable[[str], None]) -> None:
+    def __init__(self, progress: Callable[[str], None], timeouts: Timeouts = DEFAULT_TIMEOUTS) -> None:
         self._progress = progress
+        self._timeouts = timeouts
         self._began = time.monotonic()
         self._shown, self._shown_at = "", 0.0
 
@@ -54,12 +51,12 @@ class Lines:
         :param total: how many are waited for in all, if some of them have no state yet.
         """
         elapsed = self.elapsed
-        if elapsed - self._shown_at < NEWS_SECONDS:
+        if elapsed - self._shown_at < self._timeouts.progress_change:
             return
         left = [f"{key} ({one.reason})" for key, one in sorted(states.items()) if one.state == "waiting"]
         more = [f"and {len(left) - _NAMED} more"] if len(left) > _NAMED else []
         text = ", ".join(left[:_NAMED] + more)
-        repeated = max(PROGRESS_SECONDS, self._shown_at / _PART_OF_A_LONG_WAIT)
-        if left and elapsed - self._shown_at >= (repeated if text == self._shown else NEWS_SECONDS):
+        repeated = max(self._timeouts.progress, self._shown_at / _PART_OF_A_LONG_WAIT)
+        if left and elapsed - self._shown_at >= (repeated if text == self._shown else self._timeouts.progress_change):
             self._shown, self._shown_at = text, elapsed
             self._progress(f"waiting for {len(left)} of {total or len(states)} objects, {elapsed:.0f} s: {text}")

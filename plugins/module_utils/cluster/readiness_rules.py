@@ -17,12 +17,11 @@ from ..model.kinds import API_SERVICE, RBAC_KINDS, WEBHOOK_CONFIGURATIONS
 from ..model.objects import GroupKind, Manifest, split_api_version
 from ..model.ready_rules import ReadyRule
 from ..model.shapes import mapping_of, mappings_of
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ..model.wording import shortened
 from .pod_reports import trouble_of_pod
 
 _REASON_LENGTH = 200
-_SECONDS_FOR_REFUSED_PODS = 30.0
-_SECONDS_TO_RECOVER = 60.0
 
 
 _CAN_NOT_SCALE = ("FailedGet", "FailedUpdate", "FailedCompute", "InvalidMetric", "InvalidSelector", "AmbiguousSelector")
@@ -64,7 +63,7 @@ class Readiness:
     patience: float = field(default=math.inf, compare=False)
 
 
-def assess(manifest: Manifest) -> Readiness:
+def assess(manifest: Manifest, timeouts: Timeouts = DEFAULT_TIMEOUTS) -> Readiness:
     """What a live object, as the server returned it, says about itself."""
     # What a Job did stays so while it is being deleted.
     if (unsettled := _unsettled(manifest)) and not has_ended(manifest):
@@ -76,6 +75,10 @@ def assess(manifest: Manifest) -> Readiness:
         return _custom(status, manifest["metadata"].get("generation"))
     if rule in _WORKLOADS and status.get("observedGeneration") is None:
         return _waiting("its controller has not seen it yet")
+    if rule is _deployment:
+        return _deployment(spec, status, timeouts.rollout_grace)
+    if rule is _replica_set:
+        return _replica_set(spec, status, timeouts.rejected_pods_grace)
     return rule(spec, status)
 
 
@@ -117,7 +120,7 @@ def _short(text: str) -> str:
     return shortened(" ".join(text.split()), _REASON_LENGTH)
 
 
-def _deployment(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+def _deployment(spec: dict[str, Any], status: dict[str, Any], grace: float = math.inf) -> Readiness:
     if spec.get("paused"):
         return _ready("its rollout is paused")
     conditions = _conditions(status)
@@ -125,7 +128,7 @@ def _deployment(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
     if progressing.get("reason") == "ProgressDeadlineExceeded":
         # Its pods are tried on: what they lacked may have come since, without a change of the Deployment.
         failed = _failed(_text(progressing.get("message")) or "its progress deadline has passed")
-        return replace(failed, patience=_SECONDS_TO_RECOVER)
+        return replace(failed, patience=grace)
     wanted = _count(spec, "replicas", 1)
     replicas, updated = _count(status, "replicas"), _count(status, "updatedReplicas")
     if updated < wanted:
@@ -169,14 +172,14 @@ def _daemon_set(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
     return _ready()
 
 
-def _replica_set(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+def _replica_set(spec: dict[str, Any], status: dict[str, Any], grace: float = math.inf) -> Readiness:
     wanted, available = _count(spec, "replicas", 1), _count(status, "availableReplicas")
     if available < wanted:
         conditions = _conditions(status)
         waiting = _waiting(_replicas(available, wanted, "available", conditions))
         # Pods that are refused may be let in later (a quota, an account that is made a moment after); not for long.
         refused = _is_true(conditions, "ReplicaFailure")
-        return replace(waiting, patience=_SECONDS_FOR_REFUSED_PODS) if refused else waiting
+        return replace(waiting, patience=grace) if refused else waiting
     if (replicas := _count(status, "replicas")) > wanted:
         return _waiting(f"{replicas - wanted} surplus replicas still run")
     return _ready()

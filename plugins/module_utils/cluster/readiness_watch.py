@@ -19,6 +19,7 @@ from ..model.errors import ClusterError, UnreachableError
 from ..model.jobs import JOB, has_completed, has_ended
 from ..model.names import OWNER_LABEL
 from ..model.objects import GroupKind, Manifest, ObjectKey, join_api_version, key_of, resource_version_of
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from .api_error import ApiError
 from .client import MOST_WATCHES, Client, Watch
 from .discovery import Discovery, Resource, path_of
@@ -33,7 +34,6 @@ _LOOKERS = 4
 _WATCH_SECONDS = 30
 """After so long, a watch is begun anew: a connection that went dead without a word is noticed by then."""
 
-_FIRST_PAUSE = 0.2
 _LONGEST_PAUSE = 2.0
 _IDLE = 0.2
 """Seconds in which a stop is noticed."""
@@ -68,7 +68,7 @@ class _Followed:
     readiness: Readiness = _UNSEEN
     seen: bool = False
     due: float = 0.0
-    pause: float = _FIRST_PAUSE
+    pause: float = DEFAULT_TIMEOUTS.poll
     newest: int = 0
     first: Readiness | None = None
     judged: Readiness = _UNSEEN
@@ -130,11 +130,13 @@ class ReadinessWatch:
         judge: Callable[[Manifest], Readiness] | None = None,
         unasked: Callable[[GroupKind], bool] = is_ready_once_stored,
         stop: threading.Event | None = None,
+        timeouts: Timeouts = DEFAULT_TIMEOUTS,
     ) -> None:
+        self._timeouts = timeouts
         self._client = client
         self._discovery = discovery
         self._addon = addon
-        self._judge = judge or LiveRules(client)
+        self._judge = judge or LiveRules(client, timeouts=timeouts)
         self._unasked = unasked
         self._stop = stop or threading.Event()
         # Guards everything below; notified when something there changed.
@@ -171,7 +173,7 @@ class ReadinessWatch:
         :param since: its resourceVersion when it was; a Job that is gone is told by what happened to it after that.
         """
         place = _Place(key.group, key.kind, version, key.namespace)
-        followed = _Followed(place, newest=int(since) if since.isdecimal() else 0)
+        followed = _Followed(place, pause=self._timeouts.poll, newest=int(since) if since.isdecimal() else 0)
         if self._unasked(key.group_kind):
             followed.readiness, followed.seen, followed.due = Readiness("ready"), True, math.inf
         with self._changed:
@@ -207,7 +209,7 @@ class ReadinessWatch:
         :returns: the last word on every object.
         """
         keys = sorted(set(keys))
-        lines = Lines(progress)
+        lines = Lines(progress, self._timeouts)
         with self._changed:
             while True:
                 self._raise_what_broke()

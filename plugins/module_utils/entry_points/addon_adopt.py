@@ -97,6 +97,7 @@ def _run(parameters: Parameters, invocation: Invocation) -> DefinitionsRequest:
             helm=parameters["helm"],
             program_seconds=max(1, parameters["program_seconds"]),
             cache=parameters["cache_dir"],
+            timeouts=invocation.timeouts,
         ),
         check=invocation.check,
         # All of this run is one step, also when it is shipped.

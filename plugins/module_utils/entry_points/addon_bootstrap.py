@@ -44,9 +44,11 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
     access, namespace = access_options(parameters, invocation), parameters["state_namespace"]
     if parameters["state"] == "present":
         subjects = {role: _subjects(option, parameters[option]) for option, role in _ROLES.items()}
-        objects = bootstrap(access, namespace, subjects, check=invocation.check)
+        objects = bootstrap(access, namespace, subjects, check=invocation.check, timeouts=invocation.timeouts)
     else:
-        objects = remove_bootstrap(access, namespace, purge=parameters["purge"], check=invocation.check)
+        objects = remove_bootstrap(
+            access, namespace, purge=parameters["purge"], check=invocation.check, timeouts=invocation.timeouts
+        )
     changed = [item for item in objects if item.changed]
     diff = [
         {

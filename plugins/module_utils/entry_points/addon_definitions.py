@@ -58,6 +58,7 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
                 kustomize_allow=parameters["kustomize_allow"],
                 program_seconds=max(1, parameters["program_seconds"]),
                 cache=parameters["cache_dir"],
+                timeouts=invocation.timeouts,
                 started_by=parameters["started_by"] or job_of(os.environ),
             ),
             rehearse_uninstall=tuple(filter(None, parameters["rehearse_uninstall"])),

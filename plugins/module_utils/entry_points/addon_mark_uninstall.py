@@ -19,7 +19,7 @@ RETURNS = ("marked", "files")
 def call(parameters: Parameters, invocation: Invocation) -> Result:
     access, present = access_options(parameters, invocation), parameters["state"] == "present"
     names = [name for name in parameters["name"] if name]
-    files, changed = set_marks(access, names, present=present, check=invocation.check)
+    files, changed = set_marks(access, names, present=present, check=invocation.check, timeouts=invocation.timeouts)
     marked = "would be marked" if invocation.check else "marked"
     lines = [f"{name}: {marked}; the first sync after {file} left git uninstalls it" for name, file in files.items()]
     return Result(

@@ -15,7 +15,13 @@ RETURNS = ("requests",)
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
     reviewed = read_expectation(parameters["expect_plan"], parameters["expect_digest"])
-    made = request_sync(access_options(parameters, invocation), parameters["name"], reviewed, check=invocation.check)
+    made = request_sync(
+        access_options(parameters, invocation),
+        parameters["name"],
+        reviewed,
+        check=invocation.check,
+        timeouts=invocation.timeouts,
+    )
     return Result(
         changed=any(one.changed for one in made),
         values={"requests": {one.name: {"number": one.number, "digest": one.digest} for one in made if one.digest}},

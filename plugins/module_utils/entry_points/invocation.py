@@ -12,6 +12,7 @@ from typing import Any, Protocol
 
 from ..model.plan import PlanItem
 from ..model.review import bounded, most_important, ownership_lines
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ..model.wording import cut, lines_of, printable
 
 Parameters = dict[str, Any]
@@ -31,7 +32,7 @@ class Invocation:
 
     ``progress`` shows one line while it runs; a shipped module has nowhere to show it. ``process`` is the process that
     runs all steps of a run, 0 when each step has one of its own. ``decrypted`` is the plain text of encrypted files
-    that options name, by path: only Ansible's controller can decrypt them.
+    that options name, by path: only Ansible's controller can decrypt them. Only tests override ``timeouts``.
     """
 
     check: bool
@@ -39,6 +40,7 @@ class Invocation:
     progress: Callable[[str], None]
     process: int = 0
     decrypted: Mapping[str, str] = field(default_factory=dict, repr=False)
+    timeouts: Timeouts = DEFAULT_TIMEOUTS
 
 
 @dataclass(slots=True)

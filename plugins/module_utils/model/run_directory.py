@@ -28,6 +28,7 @@ from .json_fields import decode, encode
 from .outcome import Outcome
 from .plan import Plan
 from .record import Record
+from .timeouts import DEFAULT_TIMEOUTS, Timeouts
 
 SCHEMA_VERSION = 1
 PREFIX = "rendimiento-addons-"
@@ -54,6 +55,7 @@ class RunOptions:
     program_seconds: int = 120
     cache: str = ""
     started_by: str = ""
+    timeouts: Timeouts = DEFAULT_TIMEOUTS
 
 
 @dataclass(slots=True)

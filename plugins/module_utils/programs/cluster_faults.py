@@ -28,11 +28,16 @@ _LASTING = re.compile(
 )
 _REQUEST = re.compile(r'\b(?:Get|Post) \\?"https?://')
 """A request that had no answer (observed), or one that is no Kubernetes API's."""
-_UNLISTED = re.compile(
-    r'"Couldn\'t get resource list" err="(?P<why>(?:[^"\\]|\\.)*)"[^\n]*? (?:groupVersion|gv)="(?P<version>[^"\n]+)"'
+_UNLISTED = (
+    re.compile(
+        r'"Couldn\'t get resource list" err="(?P<why>(?:[^"\\]|\\.)*)"'
+        r'[^\n]*? (?:groupVersion|gv)="(?P<version>[^"\n]+)"'
+    ),
+    re.compile(r'err="couldn\'t get resource list for (?P<version>[\w./-]+): (?P<why>(?:[^"\\]|\\.)*)"'),
 )
+"""A discovery failure as client-go logs it in Helm 4.3, and in Helm 4.2 and older."""
 _FAULTS = re.compile(
-    r"(?:error calling lookup|cluster reachability check failed"
+    r"(?:error calling lookup|cluster reachability check failed|Kubernetes cluster unreachable"
     r"|unable to build kubernetes objects from release manifest|unable to continue with install"
     r"|could not get (?:Kubernetes discovery client|server version from Kubernetes|apiVersions from Kubernetes))"
     r": (?P<what>.+)",
@@ -86,7 +91,7 @@ def unlisted(stderr: str) -> set[str]:
 
     It goes on without them, as if they were not served.
     """
-    found = _UNLISTED.finditer(stderr)
+    found = (match for pattern in _UNLISTED for match in pattern.finditer(stderr))
     return {one["version"] for one in found if not (_LASTING.search(one["why"]) or _NOT_FOUND in one["why"])}
 
 

@@ -30,6 +30,8 @@ from .cluster_faults import cluster_fault, without_notes
 from .helm_errors import download_error, template_error
 from .program import Output, Program, ProgramError, TimeLimitError
 
+_MINIMUM_VERSION = (3, 17)
+"""The first version with ``helm template --take-ownership``."""
 _KEPT = frozenset({"PATH", "HOME", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR"})
 _PROXIES = frozenset({"http_proxy", "https_proxy", "no_proxy", "all_proxy"})
 _REPOSITORY = "r"
@@ -71,11 +73,17 @@ class Helm:
     work: Path
 
     def version(self) -> str:
-        """Such as ``v4.3.1``. :raises RenderError: the program is no helm."""
+        """Return the version, such as ``v4.3.1``. Call this before any other method.
+
+        Raises:
+            RenderError: The binary is not helm, or is too old.
+        """
         environment = _environment(self.work)
-        return self.program.version(
+        version = self.program.version(
             self.cache, "version", "--template", "{{.Version}}", environment=environment, folder=self.work
         )
+        self.program.require(version, _MINIMUM_VERSION)
+        return version
 
     def chart(self, repo: str, chart: str, version: str, progress: Callable[[str], None]) -> bytes:
         """The archive of exactly this version, downloaded unless it is in the cache.
@@ -132,6 +140,7 @@ class Helm:
         check_values: bool = True,
         secrets: Collection[str] = (),
         connection: Connection | None = None,
+        helm3: bool = False,
     ) -> Output:
         """Render a chart folder or archive for a cluster.
 
@@ -141,6 +150,7 @@ class Helm:
         :param check_values: against the schemas in the chart, which Helm follows wherever they lead.
         :param secrets: texts that no message may repeat.
         :param connection: without one, the cluster is not asked.
+        :param helm3: true if the binary is Helm 3.
         :raises ClusterFaultError: connected only: it may not be asked, or does not have what the chart needs.
         :raises RenderError: one line with template and line; connected, also that the cluster does not answer.
         """
@@ -148,6 +158,9 @@ class Helm:
         if connection:
             # What it renders is not sent, so it needs no validation. Objects that are there are no other release's.
             arguments += ["--dry-run=server", "--disable-openapi-validation", "--take-ownership"]
+            if helm3:
+                # Without this flag, Helm 3 runs lookup but takes .Capabilities from its built-in defaults.
+                arguments.append("--validate")
             arguments += ["--kubeconfig", str(connection.kubeconfig)]
             if connection.user:
                 arguments += ["--kube-as-user", connection.user]

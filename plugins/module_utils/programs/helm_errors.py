@@ -81,7 +81,7 @@ def warnings_of(stderr: str) -> list[str]:
     """What people should know about a render that went well."""
     found: dict[str, None] = {}
     for line in stderr.splitlines():
-        fields = {name: _unquoted(value) for name, value in re.findall(r'\b(\w+)=("(?:[^"\\]|\\.)*"|\S+)', line)}
+        fields = _log_fields(line)
         message = fields.pop("msg", "")
         match fields.pop("level", ""), message:
             case _, "skipping unknown hooks":
@@ -98,6 +98,31 @@ def warnings_of(stderr: str) -> list[str]:
             case "WARN", _:
                 found[_one_line(": ".join([message, *fields.values()]))] = None
     return list(found)
+
+
+_HELM3_LOG = re.compile(r"\w+\.go:\d+: (.*)")
+_HELM3_MESSAGES = {
+    "skipping unknown hooks": re.compile(r'info: skipping unknown hook: "(?P<hookTypes>.*)"'),
+    "returned non-bool value": re.compile(
+        r"Warning: (?:Tag '(?P<tag>[^']*)'|Condition path '(?P<path>[^']*)') "
+        r"for chart (?P<chart>\S+) returned non-bool value"
+    ),
+}
+
+
+def _log_fields(line: str) -> dict[str, str]:
+    """Parse a Helm 4 log line, or convert the plain line that Helm 3 prints for the same event."""
+    if line == "WARNING: This chart is deprecated":
+        return {"msg": "this chart is deprecated"}
+    if plain := _HELM3_LOG.fullmatch(line):
+        for message, pattern in _HELM3_MESSAGES.items():
+            if match := pattern.fullmatch(plain[1]):
+                return {"msg": message, **match.groupdict("")}
+        if plain[1].startswith("Warning: "):
+            return {"level": "WARN", "msg": plain[1].removeprefix("Warning: ")}
+        # Helm 3 prints the value in parentheses unescaped, so it can continue on the next line.
+        return {"msg": plain[1].partition(" (")[0]}
+    return {name: _unquoted(value) for name, value in re.findall(r'\b(\w+)=("(?:[^"\\]|\\.)*"|\S+)', line)}
 
 
 # -- failures of templates ---------------------------------------------------------------------------------------------

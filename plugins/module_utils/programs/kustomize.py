@@ -20,13 +20,14 @@ from ..model.errors import RenderError
 from ..model.kustomization import KUSTOMIZATION_NAMES
 from .git_variables import OF_ANOTHER_REPOSITORY
 from .kustomize_errors import build_error
-from .program import Output, Program, ProgramError
+from .program import Output, Program, ProgramError, version_numbers
 
 try:
     import yaml
 except ImportError:  # pragma: no cover  (the module's edge reports it)
     yaml = None  # type: ignore[assignment]
 
+_MINIMUM_VERSION = (5, 0)
 _NOWHERE = "http://127.0.0.1:0"
 _NETWORK = frozenset({"http_proxy", "https_proxy", "no_proxy", "ssl_cert_file", "ssl_cert_dir"})
 _DOWNLOADED = re.compile(r"https?:", re.IGNORECASE)
@@ -45,8 +46,26 @@ class Kustomize:
     cache: CacheFolder
 
     def version(self) -> str:
-        """Such as ``v5.8.1``. :raises RenderError: the program is no kustomize."""
-        return self.program.version(self.cache, "version", environment=_closed(Path("/")), folder=Path("/"))
+        """Return the version, such as ``v5.8.1``. Call this before any other method.
+
+        Raises:
+            RenderError: The binary is not kustomize, or is too old.
+        """
+        version = self.program.version(self.cache, "version", environment=_closed(Path("/")), folder=Path("/"))
+        self.program.require(version, _MINIMUM_VERSION)
+        return version
+
+    def require_helm_support(self, version: str, helm_version: str) -> None:
+        """Check that this version of kustomize can render ``helmCharts`` with this version of helm.
+
+        Raises:
+            RenderError: kustomize is too old.
+        """
+        if version_numbers(helm_version) >= (4,):
+            # Older versions run `helm version -c`, and Helm 4 removed that flag.
+            self.program.require(version, (5, 8, 1), "helmCharts with Helm 4")
+        # 5.3 added --helm-kube-version and --helm-api-versions.
+        self.program.require(version, (5, 3), "helmCharts")
 
     def build(
         self, root: Path, path: str, *, work: Path, may: Collection[str], helm: Path | None, cluster: ClusterFacts

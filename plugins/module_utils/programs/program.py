@@ -26,6 +26,11 @@ _MEMORY = 4096 * MIB
 _OUTPUT = 128 * MIB
 
 
+def version_numbers(version: str) -> tuple[int, ...]:
+    """Return ``(3, 17, 0)`` for ``v3.17.0-rc.1``. Some builds omit the patch version: ``v3.17+unreleased``."""
+    return tuple(map(int, re.findall(r"\d+", re.split(r"[-+]", version)[0])))
+
+
 class ProgramError(AddonError):
     """The program ended with an error. What it wrote to standard output and to standard error may quote values."""
 
@@ -104,6 +109,25 @@ class Program:
         if key:
             cache.write("programs", key, found[0].encode())
         return found[0]
+
+    def require(self, version: str, minimum: tuple[int, ...], purpose: str = "") -> None:
+        """Check that the version of this binary is supported.
+
+        Args:
+            version: The result of ``version()``.
+            minimum: The oldest supported version, such as ``(3, 17)``.
+            purpose: The feature that needs this version, if the binary is otherwise supported.
+
+        Raises:
+            RenderError: The binary is too old.
+        """
+        if version_numbers(version) < minimum:
+            required = f"{self.name} {'.'.join(map(str, minimum))} or newer is required"
+            raise RenderError(
+                f"{self.name} {version} is too old: {required}{f' for {purpose}' if purpose else ''}",
+                subject=str(self.path),
+                hint=f"upgrade {self.name}, or set addon_{self.name} to the path of a newer binary",
+            )
 
     def run(self, *arguments: str, environment: Mapping[str, str], folder: Path) -> Output:
         """Run it to its end with exactly this environment, in this folder, without input.

@@ -111,7 +111,13 @@ def _draft(
     run: DefinitionsRequest, target: Target, options: DraftOptions, folder: Path
 ) -> tuple[Draft, ReleaseStorage | None]:
     workers, namespace = run.options.workers, quote(target.namespace, safe="")
-    client = Client(resolve(run.access), impersonate=run.options.impersonate, workers=workers, files=folder)
+    client = Client(
+        resolve(run.access),
+        impersonate=run.options.impersonate,
+        workers=workers,
+        files=folder,
+        timeouts=run.options.timeouts,
+    )
     storage = None
     if target.release:
         release, storage, warnings = read_release(client, namespace, target.release)

@@ -25,6 +25,7 @@ from ..model.objects import ObjectKey, join_api_version
 from ..model.outcome import AppliedObject, Outcome
 from ..model.plan import APPLIES, Plan, PlanItem
 from ..model.shapes import mapping_of
+from ..model.timeouts import poll_until
 from ..model.wording import listed
 from .applied_version import save_applied_version
 from .failures import failure_kept
@@ -41,7 +42,6 @@ from .stored_plan import plan_past_gates, planned_bundle
 
 Stage = Literal["prerequisites", "all"]
 
-_SERVED_WITHIN_SECONDS = 60.0
 _NAMED = 3
 _NAMED_HELD_BACK = 10
 
@@ -171,6 +171,7 @@ class _Application:
                 watch=watch,
                 seconds=self._seconds,
                 progress=self._tell,
+                timeouts=self.session.timeouts,
             )
             walked = walk.run(items, self._slots, self.renewal.lost)
             self._completed |= watch.completed()
@@ -210,8 +211,8 @@ class _Application:
         definitions = [item for item in items if is_definition(self._bodies[item.key])]
         if not definitions:
             return
-        states = self._unready(definitions, _SERVED_WITHIN_SECONDS)
-        if error := self._late(states, _SERVED_WITHIN_SECONDS):
+        states = self._unready(definitions, self.session.timeouts.crd_served)
+        if error := self._late(states, self.session.timeouts.crd_served):
             raise error
         wanted = sorted({kind[:3] for item in definitions for kind in kinds_of_definition(self._bodies[item.key])})
 
@@ -223,14 +224,21 @@ class _Application:
 
     def _rediscover(self, missing: Callable[[Discovery], list[str]]) -> list[str]:
         """Ask what is served until nothing is missing any more; what still is after a while."""
-        began, pace = time.monotonic(), Pace()
-        while True:
-            found = missing(self.session.rediscover())
-            seconds = time.monotonic() - began
-            if not found or seconds > _SERVED_WITHIN_SECONDS or self.renewal.lost.wait(0.2):
-                return found
+        timeouts = self.session.timeouts
+        pace = Pace(timeouts.progress)
+
+        def report(found: list[str], elapsed: float) -> None:
             if pace.is_due():
-                self._tell(f"waiting until these are served, {seconds:.0f} s: {listed(found, _NAMED)}")
+                self._tell(f"waiting until these are served, {elapsed:.0f} s: {listed(found, _NAMED)}")
+
+        return poll_until(
+            lambda: missing(self.session.rediscover()),
+            lambda found: not found,
+            timeout=timeouts.crd_served,
+            interval=timeouts.poll,
+            on_retry=report,
+            sleep=self.renewal.lost.wait,
+        )
 
     # Readiness
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import base64
 import secrets
-import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal
@@ -34,8 +33,8 @@ from ..model.objects import Manifest, key_of
 from ..model.record_crd import record_crd
 from ..model.roles import Subject, account_binding, rbac_path, role_bindings, role_objects
 from ..model.run_directory import private_folder
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts, poll_until
 
-_SERVED_WITHIN_SECONDS = 30.0
 _NAMESPACES = "/api/v1/namespaces"
 
 State = Literal["unchanged", "created", "updated", "removed", "kept"]
@@ -60,7 +59,12 @@ class Prepared:
 
 
 def bootstrap(
-    access: AccessOptions, namespace: str, subjects: Mapping[str, list[Subject] | None], *, check: bool
+    access: AccessOptions,
+    namespace: str,
+    subjects: Mapping[str, list[Subject] | None],
+    *,
+    check: bool,
+    timeouts: Timeouts = DEFAULT_TIMEOUTS,
 ) -> list[Prepared]:
     """Apply what is missing or differs; with ``check`` only say so.
 
@@ -71,13 +75,13 @@ def bootstrap(
     """
     credential = resolve(access)
     with private_folder() as folder:
-        client = Client(credential, files=folder)
+        client = Client(credential, files=folder, timeouts=timeouts)
         mask = Mask(Placeholders(secrets.token_bytes(32)))
         prepared = []
         for manifest in [record_crd(), *_own_place(namespace), account_binding(namespace), *role_objects(namespace)]:
             prepared.append(_apply(client, manifest, mask, check=check))
             if manifest["kind"] == "CustomResourceDefinition" and not check:
-                _wait_until_served(client)
+                _wait_until_served(client, timeouts)
         for role, bound in subjects.items():
             for binding in role_bindings(role, namespace, bound or []) if bound is not None else []:
                 if bound:
@@ -187,13 +191,11 @@ def _key(client: Client, namespace: str, mask: Mask, *, check: bool) -> Prepared
     return Prepared(title, "created", difference(None, manifest, mask))
 
 
-def _wait_until_served(client: Client) -> None:
-    deadline = time.monotonic() + _SERVED_WITHIN_SECONDS
-    while discover(client).find(RECORD_GROUP, RECORD_VERSION, RECORD_KIND) is None:
-        if time.monotonic() > deadline:
-            raise ReadinessError(
-                f"was not served within {_SERVED_WITHIN_SECONDS:.0f} s",
-                subject=RECORD_CRD,
-                hint="look at its conditions",
-            )
-        time.sleep(0.1)
+def _wait_until_served(client: Client, timeouts: Timeouts) -> None:
+    def is_served() -> bool:
+        return discover(client).find(RECORD_GROUP, RECORD_VERSION, RECORD_KIND) is not None
+
+    if not poll_until(is_served, bool, timeout=timeouts.prerequisite, interval=timeouts.poll / 2):
+        raise ReadinessError(
+            f"was not served within {timeouts.prerequisite:.0f} s", subject=RECORD_CRD, hint="look at its conditions"
+        )

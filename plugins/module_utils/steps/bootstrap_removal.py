@@ -33,18 +33,20 @@ from ..model.objects import Manifest, ObjectKey, key_of
 from ..model.record_crd import record_crd
 from ..model.roles import account_binding, role_bindings, role_objects
 from ..model.run_directory import private_folder
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ..model.wording import counted, listed
 from .bootstrap import Prepared, path_of_own, remove
 from .records import list_records
 
-_GONE_WITHIN_SECONDS = 60.0
 _OF_EVERY_NAMESPACE = frozenset({("", "ServiceAccount", "default"), ("", "ConfigMap", "kube-root-ca.crt")})
 _EVENTS = frozenset({("", "Event"), ("events.k8s.io", "Event")})
 _PURGE_HINT = "purge: true removes them as well, and what their add-ons installed stays in the cluster, with no record"
 _NEVER_REMOVED = frozenset({"default", "kube-system", "kube-public", "kube-node-lease"})
 
 
-def remove_bootstrap(access: AccessOptions, namespace: str, *, purge: bool, check: bool) -> list[Prepared]:
+def remove_bootstrap(
+    access: AccessOptions, namespace: str, *, purge: bool, check: bool, timeouts: Timeouts = DEFAULT_TIMEOUTS
+) -> list[Prepared]:
     """Delete roles, bindings, locks and the account; without records and tombstones, or with ``purge``, everything.
 
     :raises BootstrapError: a record or a tombstone was made meanwhile.
@@ -53,8 +55,8 @@ def remove_bootstrap(access: AccessOptions, namespace: str, *, purge: bool, chec
     """
     credential = resolve(access)
     with private_folder() as folder:
-        client = Client(credential, files=folder)
-        return _Removal(client, namespace, purge=purge, check=check).run()
+        client = Client(credential, files=folder, timeouts=timeouts)
+        return _Removal(client, namespace, purge=purge, check=check, timeouts=timeouts).run()
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,11 +88,14 @@ class _Memory:
 
 
 class _Removal:
-    def __init__(self, client: Client, namespace: str, *, purge: bool, check: bool) -> None:
+    def __init__(
+        self, client: Client, namespace: str, *, purge: bool, check: bool, timeouts: Timeouts = DEFAULT_TIMEOUTS
+    ) -> None:
         self.client = client
         self.namespace = namespace
         self.purge = purge
         self.check = check
+        self.timeouts = timeouts
         self.mask = Mask(Placeholders(secrets.token_bytes(32)))
 
     def run(self) -> list[Prepared]:
@@ -135,11 +140,11 @@ class _Removal:
         removed = self._remove([manifest])
         for one in removed if not self.check else []:
             left = wait_until_gone(
-                self.client, path_of_own(manifest), one.uid, _GONE_WITHIN_SECONDS, lambda _line: None
+                self.client, path_of_own(manifest), one.uid, self.timeouts.deletion, lambda _line: None
             )
             if left is not None:
                 raise ReadinessError(
-                    f"is being deleted for {_GONE_WITHIN_SECONDS:.0f} s{held_by(left)}",
+                    f"is being deleted for {self.timeouts.deletion:.0f} s{held_by(left)}",
                     subject=one.title,
                     hint="look at its conditions and finalizers, then run again",
                 )

@@ -138,7 +138,7 @@ def _open_run(
 ) -> DefinitionsResult:
     options = request.options
     login = directory.folder("credential")
-    client = Client(credential, workers=options.workers, files=login)
+    client = Client(credential, workers=options.workers, files=login, timeouts=options.timeouts)
     discovery = discover(client)
     records = list_records(client)
     key, hidden = _read_key(client, options.state_namespace, required=not request.check and records is not None)
@@ -148,7 +148,9 @@ def _open_run(
         raise bootstrap_error(f"Secret {options.state_namespace}/{KEY_SECRET}")
     acting = client
     if options.impersonate:
-        acting = Client(credential, impersonate=options.impersonate, files=login, answered=True)
+        acting = Client(
+            credential, impersonate=options.impersonate, files=login, answered=True, timeouts=options.timeouts
+        )
         check_acting_account(client, acting, options.state_namespace)
     # Who may not even read the key has no rights to write either; asking for them would be a writing request itself.
     reads_only = request.check and hidden and not options.impersonate

@@ -9,8 +9,7 @@ from typing import Any
 
 from ..cluster.client import Client
 from ..model.objects import ObjectKey
-
-_POLL_SECONDS = 0.3
+from ..model.timeouts import DEFAULT_TIMEOUTS
 
 
 @dataclass(slots=True)
@@ -25,6 +24,7 @@ class Departures:
     """A context manager; ``follow`` and ``gone`` may be called from any thread while it is open."""
 
     client: Client
+    poll: float = DEFAULT_TIMEOUTS.deletion_poll
     _leaving: dict[ObjectKey, _Leaving] = field(default_factory=dict)
     _ended: threading.Event = field(default_factory=threading.Event)
     _failure: BaseException | None = None
@@ -70,7 +70,7 @@ class Departures:
 
     def _look(self) -> None:
         try:
-            while not self._ended.wait(_POLL_SECONDS):
+            while not self._ended.wait(self.poll):
                 for key, leaving in list(self._leaving.items()):
                     if self._ended.is_set():
                         return

@@ -23,6 +23,7 @@ from ..model.names import FIELD_MANAGER, HOOK_ATTEMPT_ANNOTATION, HOOK_LABEL
 from ..model.normalise import describe_kind, kinds_brought
 from ..model.objects import Manifest, ObjectKey, key_of
 from ..model.operation import EVENTS, Attempt
+from ..model.timeouts import poll_until
 from .deletion_obstacles import cascade_of
 from .session import Progress, Session
 from .taken_along import TakenAlong, may_take_along
@@ -32,8 +33,6 @@ CREATE = {"fieldManager": FIELD_MANAGER, "fieldValidation": "Strict"}
 _KEPT_SECONDS = 7 * 24 * 3600
 """The least time to live that a Job is created with. It gets its own when its end is recorded: gone before that, nobody
 could tell whether it has run, or why it failed. A finalizer would block its namespace after a killed run."""
-
-_COMES_WITHIN_SECONDS = 30.0
 
 
 @dataclass
@@ -138,13 +137,13 @@ class HookObjects:
 
     def _create(self, collection: str, body: Manifest, attempt: Attempt) -> Manifest:
         """A new namespace takes no Pod until a controller has given it its default ServiceAccount."""
-        until = time.monotonic() + min(self.seconds, _COMES_WITHIN_SECONDS)
+        until = time.monotonic() + min(self.seconds, self.session.timeouts.prerequisite)
         while True:
             try:
                 return self.session.acting.create(collection, body, lambda live: _is_of(live, attempt), query=CREATE)
             except ApiError as error:
                 too_early = 'serviceaccount "default" not found' in error.text
-                if not too_early or time.monotonic() > until or self.renewal.lost.wait(0.2):
+                if not too_early or time.monotonic() > until or self.renewal.lost.wait(self.session.timeouts.poll):
                     raise
 
     def _delete(self, path: str, key: ObjectKey, live: Manifest) -> None:
@@ -156,7 +155,13 @@ class HookObjects:
         # Pods that still work have to be gone before the next ones start.
         delete_as_seen(client, path, wanted, "Background" if end_of(live) else cascade_of(key))
         left = wait_until_gone(
-            client, path, uid, self.seconds, lambda text: self.progress(f"{key}: {text}"), self.renewal.lost
+            client,
+            path,
+            uid,
+            self.seconds,
+            lambda text: self.progress(f"{key}: {text}"),
+            self.renewal.lost,
+            self.session.timeouts,
         )
         self.renewal.check()
         if left:
@@ -166,14 +171,24 @@ class HookObjects:
             )
 
     def _served(self, group: str, version: str, kind: str) -> Resource:
-        began, pace, title = time.monotonic(), Pace(), describe_kind(group, version, kind)
-        resource = self.session.discovery.find(group, version, kind)
-        while resource is None:
-            if time.monotonic() - began > min(self.seconds, _COMES_WITHIN_SECONDS) or self.renewal.lost.wait(0.2):
-                raise HookError(f"{title} is not served by this cluster", hint="install what brings it first")
+        timeouts = self.session.timeouts
+        pace, title = Pace(timeouts.progress), describe_kind(group, version, kind)
+
+        def rediscover(_resource: Resource | None, _elapsed: float) -> None:
             if pace.is_due():
                 self.progress(f"waiting until {title} is served")
-            resource = self.session.rediscover().find(group, version, kind)
+            self.session.rediscover()
+
+        resource = poll_until(
+            lambda: self.session.discovery.find(group, version, kind),
+            lambda found: found is not None,
+            timeout=min(self.seconds, timeouts.prerequisite),
+            interval=timeouts.poll,
+            on_retry=rediscover,
+            sleep=self.renewal.lost.wait,
+        )
+        if resource is None:
+            raise HookError(f"{title} is not served by this cluster", hint="install what brings it first")
         return resource
 
 

@@ -149,6 +149,7 @@ class _EventRun:
             progress=self._tell,
             on_pods=logs.see,
             hide=logs.hide,
+            timeouts=self.session.timeouts,
         ).wait()
         self.renewal.check()
         if ending.outcome != "Vanished":

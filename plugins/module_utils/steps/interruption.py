@@ -5,12 +5,11 @@ Nobody else does it: Ansible runs neither ``rescue`` nor ``always`` after a sign
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ..model.errors import AddonError
 from .convergence import end, release
 from .session import Session
-
-_PATIENCE = 5.0
-"""Seconds for each request: whoever interrupted the run waits for this."""
 
 
 def end_interrupted(path: str, reason: str) -> None:
@@ -19,7 +18,9 @@ def end_interrupted(path: str, reason: str) -> None:
     :param reason: becomes the error of the add-on that was being converged.
     """
     try:
-        session = Session(path, retry_window=_PATIENCE, read_timeout=_PATIENCE)
+        session = Session(path)
+        seconds = session.timeouts.interrupted_request
+        session.timeouts = replace(session.timeouts, read=seconds, retry_window=seconds)
         for outcome in session.directory.outcomes():
             if outcome.locked:
                 end(session, outcome.name, "Error", f"{reason}. Run again")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 
@@ -10,10 +11,6 @@ from ..model.errors import AddonError, LockError
 from ..model.run_process import is_gone
 from .session import Progress, Session
 
-DURATION_SECONDS = 60
-WAIT_SECONDS = 75.0
-"""Longer than the duration, so that the lock of a killed run is taken over instead of failing the next run."""
-
 
 def lock_of(session: Session, name: str) -> LeaseLock:
     return LeaseLock(
@@ -21,21 +18,21 @@ def lock_of(session: Session, name: str) -> LeaseLock:
         session.info.options.state_namespace,
         f"addon-{name}",
         f"{session.info.user}@{session.info.host} run {session.info.run_id}",
-        DURATION_SECONDS,
+        math.ceil(session.timeouts.lock_duration),
         process=session.info.process,
         is_gone=is_gone,
     )
 
 
 def take_lock(session: Session, name: str, progress: Progress) -> None:
-    """:raises LockError: when another run holds it for longer than ``WAIT_SECONDS``."""
-    lock = lock_of(session, name)
+    """:raises LockError: when another run holds it for longer than ``Timeouts.lock_wait``."""
+    lock, wait = lock_of(session, name), session.timeouts.lock_wait
     try:
         try:
             lock.acquire()
         except LockError:
-            progress(f"{name}: waiting for the lock that another run holds, at most {WAIT_SECONDS:.0f} s")
-            lock.acquire(wait=WAIT_SECONDS)
+            progress(f"{name}: waiting for the lock that another run holds, at most {wait:.0f} s")
+            lock.acquire(wait=wait, poll=session.timeouts.lock_poll)
     except AddonError as error:
         raise error.about(addon=name) from error
     outcome = session.directory.outcome(name)

@@ -20,6 +20,7 @@ from ..model.jobs import JOB
 from ..model.objects import ObjectKey
 from ..model.outcome import ObjectResult
 from ..model.plan import PlanItem
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ..model.wording import listed
 from .object_graph import BY_USER, ObjectOrder, rank_of
 from .session import Progress
@@ -67,6 +68,7 @@ class ObjectWalk:
     watch: ReadinessWatch
     seconds: float
     progress: Progress
+    timeouts: Timeouts = DEFAULT_TIMEOUTS
 
     def __post_init__(self) -> None:
         self._seen: dict[ObjectKey, Readiness] = {}
@@ -75,7 +77,7 @@ class ObjectWalk:
     @cached_property
     def _lines(self) -> Lines:
         """Made at the first wait, whose seconds they count."""
-        return Lines(self.progress)
+        return Lines(self.progress, self.timeouts)
 
     def run(self, items: list[PlanItem], slots: Slots, stop: threading.Event) -> Walked:
         """Write these objects; what had not begun when ``stop`` was set is in no list."""
@@ -98,7 +100,7 @@ class ObjectWalk:
                     wait=partial(self._is_ready, key) if waits else None,
                 )
             )
-        return _walked(graph.run(slots, stop, self._far(len(wanted))), due)
+        return _walked(graph.run(slots, stop, self._far(len(wanted)), self.timeouts.poll), due)
 
     def _wanted(self, due: Mapping[ObjectKey, PlanItem]) -> dict[ObjectKey, PlanItem]:
         """What is due, and what of the rest has to be waited for."""
@@ -130,8 +132,8 @@ class ObjectWalk:
         return state.state == "ready"
 
     def _far(self, total: int) -> Callable[[ObjectKey, NodeResult[None]], None]:
-        """Tells how far the walk is, every ``PROGRESS_SECONDS`` in which something ends."""
-        done, pace = 0, Pace()
+        """Tells how far the walk is, every ``timeouts.progress`` seconds in which something ends."""
+        done, pace = 0, Pace(self.timeouts.progress)
 
         def one_more(_key: ObjectKey, _result: NodeResult[None]) -> None:
             nonlocal done

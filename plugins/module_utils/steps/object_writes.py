@@ -26,7 +26,6 @@ from .leftovers import claim_leftovers
 from .session import Progress, Session
 
 _GUARD_ATTEMPTS = 5
-_LEAST_WAIT_SECONDS = 10.0
 _OF_NO_OBJECT = "1"
 _UNTOUCHED = "nothing was changed on it; run again"
 
@@ -159,7 +158,7 @@ class ObjectWriter:
         if not item.uid:
             return
         wait = float(self.session.directory.definition(self.addon).definition.wait)
-        timeout = max(wait, _LEAST_WAIT_SECONDS)
+        timeout = max(wait, self.session.timeouts.recreate_deletion)
         with self.at_rest():
             left = wait_until_gone(
                 self.session.acting,
@@ -168,6 +167,7 @@ class ObjectWriter:
                 timeout,
                 lambda text: self.progress(f"{self.addon}: {item.key}: {text}"),
                 self.stop,
+                self.session.timeouts,
             )
         if left and self.stop.is_set():
             raise PlanError(

@@ -37,9 +37,6 @@ from .session import Progress, Session
 from .stored_plan import plan_past_gates
 from .taken_along import TakenAlong
 
-_GONE_WITHIN_SECONDS = 60.0
-_GONE_AGAIN_WITHIN_SECONDS = 5.0
-"""For what an earlier run waited for in vain."""
 _KEPT_NEXT = "it was not deleted; the next run looks again, and keeps it while that holds"
 _NEEDED = "pods of the version before may need it, and the new one is not ready"
 _END = ObjectKey("", "", "", "")
@@ -60,7 +57,7 @@ def prune(session: Session, name: str, progress: Progress) -> list[PlanItem]:
         return []
     with failure_kept(session, name), held(session, name) as renewal:
         write_ahead(session, name)
-        with Departures(session.acting) as departures:
+        with Departures(session.acting, session.timeouts.deletion_poll) as departures:
             return _Deletion(session, name, items, renewal, departures, progress).run()
 
 
@@ -69,7 +66,7 @@ def prune_first(session: Session, name: str, items: list[PlanItem], renewal: Ren
 
     :raises PlanError: as ``prune``.
     """
-    with Departures(session.acting) as departures:
+    with Departures(session.acting, session.timeouts.deletion_poll) as departures:
         _Deletion(session, name, items, renewal, departures, progress).run()
 
 
@@ -115,7 +112,9 @@ class _Deletion:
     _namespaces: dict[str, bool] = field(default_factory=dict)
     _mutex: threading.Lock = field(default_factory=threading.Lock)
     _done: int = 0
-    _pace: Pace = field(default_factory=Pace)
+
+    def __post_init__(self) -> None:
+        self._pace = Pace(self.session.timeouts.progress)
 
     def run(self) -> list[PlanItem]:
         """Delete along the graph of the live objects, each when what has to go before is gone."""
@@ -131,7 +130,9 @@ class _Deletion:
                 if item.key in live:
                     graph.add(self._node(item, edges[item.key], keeping.get(item.uid, "")))
             graph.add(Node(_END, run=lambda: None, after=[Edge(key, need="ready") for key in live]))
-            results = graph.run(self.session.info.options.workers, self.renewal.lost, self._one_more)
+            results = graph.run(
+                self.session.info.options.workers, self.renewal.lost, self._one_more, self.session.timeouts.poll
+            )
             results.pop(_END)
         finally:
             self._save()
@@ -176,7 +177,7 @@ class _Deletion:
             self._tell()
             if self.departures.gone(item.key):
                 return True
-            if seconds > (_GONE_AGAIN_WITHIN_SECONDS if again else self._seconds):
+            if seconds > (self.session.timeouts.repeated_deletion if again else self._seconds):
                 raise self._stuck(item, seconds)
             return False
 
@@ -185,8 +186,9 @@ class _Deletion:
     @cached_property
     def _seconds(self) -> float:
         """How long an object may take to go: as long as others may take to become ready; in a sync at most a minute."""
-        wait = float(self.session.directory.definition(self.name).definition.wait or _GONE_WITHIN_SECONDS)
-        return wait if self._uninstalls else min(_GONE_WITHIN_SECONDS, wait)
+        limit = self.session.timeouts.deletion
+        wait = float(self.session.directory.definition(self.name).definition.wait or limit)
+        return wait if self._uninstalls else min(limit, wait)
 
     def _stuck(self, item: PlanItem, seconds: float) -> PlanError:
         finalizers = self.departures.finalizers(item.key)
@@ -263,7 +265,7 @@ class _Deletion:
         self._tell()
 
     def _tell(self) -> None:
-        """Tells how far the deletion is, every ``PROGRESS_SECONDS``."""
+        """Tells how far the deletion is, every ``Timeouts.progress`` seconds."""
         if self._pace.is_due():
             waiting = listed([str(key) for key in self.departures.remaining()], 3)
             held_up = f", waiting until these are gone: {waiting}" if waiting else ""

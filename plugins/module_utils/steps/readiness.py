@@ -23,9 +23,15 @@ _NAMED = 3
 def readiness_watch(session: Session, name: str, stop: threading.Event | None = None) -> ReadinessWatch:
     """Follows objects of an add-on, as the acting account and by the ``ready`` rules of its definition."""
     definition = session.directory.definition(name).definition
-    rules = LiveRules(session.acting, [ReadyRule.of(entry) for entry in definition.ready])
+    rules = LiveRules(session.acting, [ReadyRule.of(entry) for entry in definition.ready], timeouts=session.timeouts)
     return ReadinessWatch(
-        session.acting, lambda: session.discovery, addon=name, judge=rules, unasked=rules.are_unasked, stop=stop
+        session.acting,
+        lambda: session.discovery,
+        addon=name,
+        judge=rules,
+        unasked=rules.are_unasked,
+        stop=stop,
+        timeouts=session.timeouts,
     )
 
 

@@ -18,11 +18,10 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from ..cluster.access import AccessOptions, Credential, resolve
-from ..cluster.client import READ_TIMEOUT, RETRY_WINDOW, Client
+from ..cluster.client import Client
 from ..cluster.discovery import DEFINITIONS, Discovery, discover, path_of
 from ..cluster.kubeconfig import kubeconfig_of, secrets_of
 from ..cluster.openapi import OpenApi
-from ..cluster.readiness_progress import PROGRESS_SECONDS
 from ..cluster.snapshot import Snapshot, take
 from ..cluster.write_permit import WritePermit
 from ..model.errors import ClusterError, RunDirectoryError
@@ -33,6 +32,7 @@ from ..model.masking import Mask, Placeholders
 from ..model.objects import GroupKind, Manifest, ObjectKey
 from ..model.record import Record
 from ..model.run_directory import RunDirectory, RunInfo
+from ..model.timeouts import Timeouts
 from ..programs.helm import Connection
 
 _SOON = 60.0
@@ -48,15 +48,15 @@ Progress = Callable[[str], None]
 
 
 class Session:
-    """:param retry_window: seconds, for the requests of its clients, as ``read_timeout``.
+    """The state of one run in this process. ``timeouts`` may be replaced until the first client is used.
 
     :raises RunDirectoryError: when the folder is not that of a run on this host.
     """
 
-    def __init__(self, path: str, *, retry_window: float = RETRY_WINDOW, read_timeout: float = READ_TIMEOUT) -> None:
-        self._retry_window, self._read_timeout = retry_window, read_timeout
+    def __init__(self, path: str) -> None:
         self.directory = RunDirectory.open(path)
         self.info: RunInfo = self.directory.info
+        self.timeouts: Timeouts = self.info.options.timeouts
         self.mutex = threading.Lock()
         self.permit = WritePermit()
         self.too_slow: set[str] = set()
@@ -170,13 +170,13 @@ class Session:
     ) -> list[R]:
         """What ``function`` makes of each value, in their order, worked on by as many threads as the run may use.
 
-        :param far: gets how many are done, and of how many, every ``PROGRESS_SECONDS``.
+        :param far: gets how many are done, and of how many, every ``timeouts.progress`` seconds.
         """
         with ThreadPoolExecutor(self.info.options.workers) as pool:
             futures = [pool.submit(function, value) for value in values]
             try:
                 while far:
-                    ended, left = wait(futures, PROGRESS_SECONDS, FIRST_EXCEPTION)
+                    ended, left = wait(futures, self.timeouts.progress, FIRST_EXCEPTION)
                     if not left or any(future.exception() for future in ended):
                         break
                     far(len(ended), len(futures))
@@ -197,8 +197,7 @@ class Session:
             workers=self.info.options.workers,
             files=self.directory.folder("credential"),
             on_unauthorized=self._renewed,
-            retry_window=self._retry_window,
-            read_timeout=self._read_timeout,
+            timeouts=self.timeouts,
             # It did when the run began: a server that is away now restarts, and is waited for, but not by every step.
             answered=self.directory.read_json(_GIVEN_UP) is None,
             on_given_up=lambda: self.directory.write_json(_GIVEN_UP, True),

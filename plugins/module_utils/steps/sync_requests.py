@@ -13,6 +13,7 @@ from ..model.expectation import Expectation
 from ..model.names import APPROVED_DIGEST_ANNOTATION, FIELD_MANAGER, RECORD_CRD
 from ..model.record import Record
 from ..model.run_directory import private_folder
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from .records import COLLECTION, bootstrap_error, list_records
 from .session import Session
 
@@ -31,7 +32,14 @@ class SyncRequest:
     message: str
 
 
-def request_sync(access: AccessOptions, name: str, reviewed: Expectation | None, *, check: bool) -> list[SyncRequest]:
+def request_sync(
+    access: AccessOptions,
+    name: str,
+    reviewed: Expectation | None,
+    *,
+    check: bool,
+    timeouts: Timeouts = DEFAULT_TIMEOUTS,
+) -> list[SyncRequest]:
     """Ask for a sync of one add-on; without a name, of all reviewed ones that may wait for it.
 
     :param reviewed: without it, what is approved is the preview in the record.
@@ -39,7 +47,7 @@ def request_sync(access: AccessOptions, name: str, reviewed: Expectation | None,
     """
     wanted = _wanted(name, reviewed)
     with private_folder() as folder:
-        client = Client(resolve(access), files=folder)
+        client = Client(resolve(access), files=folder, timeouts=timeouts)
         records = list_records(client)
         if records is None:
             raise bootstrap_error(f"kind {RECORD_CRD}")

@@ -11,6 +11,7 @@ from ..model.errors import DefinitionError
 from ..model.names import UNINSTALL_ANNOTATION
 from ..model.record import Record
 from ..model.run_directory import InvalidDefinition, RunInfo, SourcedDefinition, private_folder
+from ..model.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ..repository.git import Checkout
 from .records import annotate_record, list_records
 
@@ -18,7 +19,9 @@ _UNBOUND = "true"
 """The mark that counts whatever the file was."""
 
 
-def set_marks(access: AccessOptions, names: list[str], *, present: bool, check: bool) -> tuple[dict[str, str], bool]:
+def set_marks(
+    access: AccessOptions, names: list[str], *, present: bool, check: bool, timeouts: Timeouts = DEFAULT_TIMEOUTS
+) -> tuple[dict[str, str], bool]:
     """Mark add-ons, or take that back; returns the files of those that are marked by name, and whether that is news.
 
     :raises DefinitionError: before any write, when one of them can't be marked. :raises ClusterError: it refuses.
@@ -26,7 +29,7 @@ def set_marks(access: AccessOptions, names: list[str], *, present: bool, check: 
     if not names:
         raise DefinitionError("no add-on is named", hint="give addon_name")
     with private_folder() as folder:
-        client = Client(resolve(access), files=folder)
+        client = Client(resolve(access), files=folder, timeouts=timeouts)
         records = list_records(client) or {}
         for name in names:
             if name not in records:

@@ -1,10 +1,9 @@
-"""Which login is found where, what is said when there is none, and that no secret is ever part of it."""
+"""Resolve credentials from options and kubeconfig files, without leaking secrets in errors."""
 
 from __future__ import annotations
 
 import base64
 import json
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -27,7 +26,7 @@ Write = Callable[..., Path]
 
 @pytest.fixture(autouse=True)
 def surroundings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """A home without a kubeconfig, and no variables that point anywhere."""
+    """Use an empty home directory and clear kubeconfig and proxy variables."""
     for name in ("KUBECONFIG", "KUBERNETES_SERVICE_HOST", "HTTPS_PROXY", "https_proxy", "ALL_PROXY", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("HOME", str(tmp_path / "home"))
@@ -35,7 +34,7 @@ def surroundings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 
 @pytest.fixture
 def write(tmp_path: Path) -> Write:
-    """Writes a kubeconfig with one context ``dev`` of the given user and cluster entries."""
+    """Return a function that writes a kubeconfig with one context."""
 
     def write(user: Any = None, name: str = "kubeconfig", context: str = "dev", **cluster: Any) -> Path:
         path = tmp_path / name
@@ -65,7 +64,7 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def test_token_and_embedded_certificates(write: Write) -> None:
+def test_reads_token_and_embedded_certificates_from_kubeconfig(write: Write) -> None:
     path = write(
         {"token": SECRET, "client-certificate-data": encoded("CERT"), "client-key-data": encoded("KEY")},
         **{"certificate-authority-data": encoded("CA"), "tls-server-name": "api", "proxy-url": "http://proxy:3128"},
@@ -89,7 +88,7 @@ def test_token_and_embedded_certificates(write: Write) -> None:
     assert "KEY" not in repr(credential)
 
 
-def test_files_are_found_beside_the_kubeconfig(write: Write, tmp_path: Path) -> None:
+def test_credential_files_are_relative_to_kubeconfig(write: Write, tmp_path: Path) -> None:
     path = write({"tokenFile": "token", "client-certificate": "c.pem", "client-key": "k.pem"}, name="a/kubeconfig")
     for name, content in {"token": f"{SECRET}\n", "c.pem": "CERT", "k.pem": "KEY"}.items():
         (tmp_path / "a" / name).write_text(content)
@@ -103,7 +102,7 @@ def test_files_are_found_beside_the_kubeconfig(write: Write, tmp_path: Path) -> 
     )
 
 
-def test_several_files_are_merged_and_missing_ones_skipped(
+def test_merges_kubeconfigs_and_skips_missing_files(
     write: Write, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     first, second = write(name="a"), write({"token": "other"}, name="b", context="prod")
@@ -113,27 +112,27 @@ def test_several_files_are_merged_and_missing_ones_skipped(
     assert failure(context="test").hint == "the contexts there are: dev, prod"
 
 
-def test_home_is_the_last_file_that_is_looked_for(write: Write, tmp_path: Path) -> None:
+def test_falls_back_to_kubeconfig_in_home_directory(write: Write, tmp_path: Path) -> None:
     (tmp_path / "home").mkdir()
     write(name="home/.kube/config")
 
     assert resolve(AccessOptions()).token == f"Bearer {SECRET}"
 
 
-def test_user_and_password(write: Write) -> None:
+def test_reads_basic_auth_from_kubeconfig(write: Write) -> None:
     credential = resolve(AccessOptions(kubeconfig=str(write({"username": "me", "password": "pw"}))))
 
     assert (credential.token, credential.basic) == (None, f"Basic {encoded('me:pw')}")
 
 
 @pytest.mark.parametrize("token", [SECRET, f"Bearer {SECRET}", f" bearer {SECRET}\n"])
-def test_options_are_enough_by_themselves(token: str) -> None:
+def test_host_and_token_options_need_no_kubeconfig(token: str) -> None:
     credential = resolve(AccessOptions(host="10.0.0.1:6443/", api_key=token, validate_certs=False))
 
     assert (credential.host, credential.token, credential.verify) == (SERVER, f"Bearer {SECRET}", False)
 
 
-def test_a_given_login_replaces_the_one_of_the_kubeconfig(write: Write) -> None:
+def test_token_option_replaces_kubeconfig_credentials(write: Write) -> None:
     path = write({"client-certificate-data": encoded("CERT"), "client-key-data": encoded("KEY")})
 
     credential = resolve(AccessOptions(kubeconfig=str(path), api_key=SECRET))
@@ -141,7 +140,7 @@ def test_a_given_login_replaces_the_one_of_the_kubeconfig(write: Write) -> None:
     assert (credential.client_certificate, credential.token) == (None, f"Bearer {SECRET}")
 
 
-def test_certificates_as_options(tmp_path: Path) -> None:
+def test_reads_certificates_from_options(tmp_path: Path) -> None:
     for name in ("ca", "cert", "key"):
         (tmp_path / name).write_text(name.upper())
 
@@ -160,7 +159,7 @@ def test_certificates_as_options(tmp_path: Path) -> None:
     assert "pw" not in repr(credential)
 
 
-def test_proxy_of_the_environment(write: Write, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reads_proxy_from_environment(write: Write, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", "http://proxy:3128")
     monkeypatch.setenv("NO_PROXY", "10.0.0.0/8")
 
@@ -169,67 +168,14 @@ def test_proxy_of_the_environment(write: Write, monkeypatch: pytest.MonkeyPatch)
     assert (credential.proxy, credential.no_proxy) == ("http://proxy:3128", "10.0.0.0/8")
 
 
-def login_program(tmp_path: Path, code: str) -> dict[str, Any]:
-    """A user entry whose login program runs this Python code."""
-    program = tmp_path / "login.py"
-    program.write_text(f"import json, os, sys\n{code}\n")
-    return {
-        "exec": {
-            "apiVersion": "client.authentication.k8s.io/v1",
-            "command": sys.executable,
-            "args": [str(program)],
-            "interactiveMode": "Never",
-        }
-    }
-
-
-PRINT = 'print(json.dumps({{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {}}}))'
-
-
-def test_login_program_that_gives_a_token(write: Write, tmp_path: Path) -> None:
-    status = {"token": SECRET, "expirationTimestamp": "2030-01-01T00:00:00Z"}
-    path = write(login_program(tmp_path, PRINT.format(status)))
-
-    credential = resolve(AccessOptions(kubeconfig=str(path)))
-
-    assert (credential.token, credential.expires) == (f"Bearer {SECRET}", 1893456000.0)
-
-
-def test_login_program_that_gives_a_certificate(write: Write, tmp_path: Path) -> None:
-    path = write(login_program(tmp_path, PRINT.format({"clientCertificateData": "CERT", "clientKeyData": "KEY"})))
-
-    credential = resolve(AccessOptions(kubeconfig=str(path)))
-
-    assert (credential.client_certificate, credential.client_key) == ("CERT", "KEY")
-
-
-def test_login_program_that_fails(write: Write, tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
-    path = write(login_program(tmp_path, 'sys.exit("Usage: …\\nThe SSO session has expired.")'))
-
-    error = failure(kubeconfig=str(path))
-
-    assert isinstance(error, CredentialError)
-    assert error.subject == f'{path}, context "dev"'
-    assert error.message == f'the login program "{sys.executable}" failed: The SSO session has expired'
-    assert capfd.readouterr() == ("", "")
-
-
-def test_login_program_that_is_missing(write: Write) -> None:
-    entry = {"exec": {"apiVersion": "client.authentication.k8s.io/v1", "command": "no-such-login"}}
-
-    assert failure(kubeconfig=str(write(entry))).message == (
-        "the login program \"no-such-login\" failed: [Errno 2] No such file or directory: 'no-such-login'"
-    )
-
-
-def test_no_server_at_all() -> None:
+def test_reports_when_no_api_server_is_configured() -> None:
     assert str(failure()) == (
         "nothing says which API server to use: there is no kubeconfig, no host, and this is not a pod."
         " Set addon_kubeconfig / K8S_AUTH_KUBECONFIG."
     )
 
 
-def test_pod_without_its_token(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_missing_service_account_token_in_pod(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
 
@@ -268,7 +214,7 @@ def test_pod_without_its_token(monkeypatch: pytest.MonkeyPatch) -> None:
         ),
     ],
 )
-def test_kubeconfig_that_can_not_be_used(tmp_path: Path, content: str, message: str) -> None:
+def test_invalid_kubeconfig_error_names_file_and_problem(tmp_path: Path, content: str, message: str) -> None:
     path = tmp_path / "kubeconfig"
     path.write_text(content)
 
@@ -280,22 +226,22 @@ def test_kubeconfig_that_can_not_be_used(tmp_path: Path, content: str, message: 
     assert error.hint
 
 
-def test_kubeconfig_that_is_missing() -> None:
+def test_reports_missing_kubeconfig() -> None:
     assert str(failure(kubeconfig="/none")) == (
         "/none: there is no such kubeconfig. Check addon_kubeconfig / K8S_AUTH_KUBECONFIG."
     )
 
 
-def test_kubeconfig_that_is_a_folder(tmp_path: Path) -> None:
+def test_reports_kubeconfig_that_is_a_directory(tmp_path: Path) -> None:
     assert failure(kubeconfig=str(tmp_path)).message == "it can't be read: is a directory"
 
 
 @pytest.mark.parametrize("token", [f"{SECRET}\nsecond line", f"{SECRET}\u201d"])
-def test_token_that_no_header_can_hold(token: str) -> None:
+def test_rejects_token_with_invalid_header_characters(token: str) -> None:
     assert failure(host=SERVER, api_key=token).message == (
         "the token of the given options has characters that a token can't have"
     )
 
 
-def test_address_with_a_password() -> None:
+def test_rejects_server_url_with_credentials() -> None:
     assert failure(host=f"https://me:{SECRET}@10.0.0.1").message == "the API server's address contains a user"

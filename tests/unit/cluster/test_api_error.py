@@ -1,4 +1,4 @@
-"""What answers of a real API server (1.37) are taken for, and the one sentence that people read."""
+"""Classify and format API errors. The samples are from a Kubernetes 1.37 API server."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ UID = "11111111-1111-1111-1111-111111111111"
 
 
 def status(code: int, message: str, reason: str = "", **details: Any) -> dict[str, Any]:
-    """A ``Status`` as the server writes it, without empty fields."""
+    """Return a ``Status`` as the server writes it, without empty fields."""
     body: dict[str, Any] = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "code": code}
     body |= {"message": message, **({"reason": reason} if reason else {}), **({"details": details} if details else {})}
     return body
@@ -26,7 +26,7 @@ def cause(message: str, field: str = "", reason: str = "") -> dict[str, str]:
 
 @dataclass
 class Case:
-    """An answer, the properties that must be true of it (all others must be false), and its message."""
+    """A response, the only flags that must be true for it, and its expected message."""
 
     code: int
     body: Any
@@ -233,7 +233,7 @@ CASES = {
         {"is_bad_manifest"},
         "failed to create typed patch object (d/a; /v1, Kind=ConfigMap): .data.a: expected string, got {…}",
     ),
-    "keys of a list that stand twice": Case(
+    "duplicate list keys": Case(
         500,
         status(
             500,
@@ -378,7 +378,7 @@ CASES = {
         {"too_large", "is_bad_manifest"},
         "etcdserver: request is too large",
     ),
-    "right that is missing": Case(
+    "missing permission": Case(
         403,
         status(
             403,
@@ -392,7 +392,7 @@ CASES = {
         {"forbidden"},
         'user "viewer" may not patch deployments.apps in namespace web',
     ),
-    "right in the whole cluster": Case(
+    "missing cluster-wide permission": Case(
         403,
         status(
             403,
@@ -493,7 +493,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_an_answer_is_taken_for_what_it_is(case: Case) -> None:
+def test_classifies_and_formats_api_error(case: Case) -> None:
     error = ApiError(case.code, case.body, method="PATCH", path=case.path)
 
     assert {flag for flag in FLAGS if getattr(error, flag)} == case.true
@@ -501,7 +501,7 @@ def test_an_answer_is_taken_for_what_it_is(case: Case) -> None:
     assert {name: getattr(error, name) for name in case.values} == case.values
 
 
-def test_a_long_message_is_cut() -> None:
+def test_long_api_error_message_is_truncated() -> None:
     assert len(ApiError(400, "x" * 5000).message) == 600
 
 
@@ -516,7 +516,7 @@ def test_a_long_message_is_cut() -> None:
         (500, None, "etcdserver: leader changed", False),
     ],
 )
-def test_a_create_is_repeated_only_when_nothing_was_done(
+def test_api_error_reports_whether_request_had_no_effect(
     code: int, retry_after: float | None, message: str, repeatable_create: bool
 ) -> None:
     assert ApiError(code, status(code, message), retry_after=retry_after).nothing_done is repeatable_create
@@ -537,7 +537,7 @@ def test_a_create_is_repeated_only_when_nothing_was_done(
         (422, "is invalid", True),
     ],
 )
-def test_what_the_server_failed_over_is_no_refusal(code: int, text: str, final: bool) -> None:
+def test_server_failures_are_not_final_rejections(code: int, text: str, final: bool) -> None:
     assert ApiError(code, status(code, text)).is_final is final
 
 
@@ -550,5 +550,5 @@ def test_what_the_server_failed_over_is_no_refusal(code: int, text: str, final: 
         (400, 'admission webhook "a.x.io" denied the request: failed calling webhook "b.x.io"', ""),
     ],
 )
-def test_the_webhook_that_could_not_be_called_is_named(code: int, text: str, webhook: str) -> None:
+def test_api_error_names_unreachable_webhook(code: int, text: str, webhook: str) -> None:
     assert ApiError(code, status(code, text)).webhook == webhook

@@ -1,4 +1,4 @@
-"""Aggregated discovery: what is read from it, what stale means, and the paths of objects."""
+"""Parse aggregated discovery and build resource paths."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def discovery() -> Discovery:
     return read_discovery("v1.37.2", GROUPS)
 
 
-def test_kinds_are_found_by_group_version_and_kind(discovery: Discovery) -> None:
+def test_finds_resource_by_group_version_and_kind(discovery: Discovery) -> None:
     assert discovery.find("", "v1", "Pod") == Resource(
         "", "v1", "Pod", "pods", True, tuple(ALL_VERBS), ("log", "status")
     )
@@ -80,7 +80,7 @@ def test_kinds_are_found_by_group_version_and_kind(discovery: Discovery) -> None
     assert discovery.find("apps", "v1", "Pod") is None
 
 
-def test_the_order_of_versions_is_the_preference_of_the_server(discovery: Discovery) -> None:
+def test_versions_follow_server_preference(discovery: Discovery) -> None:
     assert discovery.versions_of("autoscaling", "HorizontalPodAutoscaler") == ["v2", "v1"]
     preferred = discovery.preferred("autoscaling", "HorizontalPodAutoscaler")
     assert preferred is not None
@@ -88,26 +88,26 @@ def test_the_order_of_versions_is_the_preference_of_the_server(discovery: Discov
     assert discovery.preferred("autoscaling", "Nothing") is None
 
 
-def test_of_several_resources_with_one_kind_the_one_that_holds_objects_counts(discovery: Discovery) -> None:
+def test_prefers_readable_resource_when_several_share_a_kind(discovery: Discovery) -> None:
     found = discovery.find("project.openshift.io", "v1", "Project")
     assert found is not None
     assert found.plural == "projects"
 
 
-def test_stale_is_unknown_and_not_absent(discovery: Discovery) -> None:
+def test_stale_group_is_unknown_rather_than_absent(discovery: Discovery) -> None:
     assert discovery.stale == ["metrics.k8s.io/v1beta1"]
     assert discovery.group_is_stale("metrics.k8s.io")
     assert not discovery.group_is_stale("custom.metrics.k8s.io")
     assert not discovery.group_is_stale("")
 
 
-def test_a_stale_core_group_is_told_apart() -> None:
+def test_detects_stale_core_group() -> None:
     stale = read_discovery("v1", [{"metadata": {}, "versions": [{"version": "v1", "freshness": "Stale"}]}])
     assert stale.group_is_stale("")
     assert not stale.group_is_stale("v1")
 
 
-def test_api_list_for_helm(discovery: Discovery) -> None:
+def test_lists_api_versions_for_helm(discovery: Discovery) -> None:
     versions = discovery.api_versions()
 
     assert versions[:3] == ["v1", "autoscaling/v2", "autoscaling/v1"]
@@ -117,7 +117,7 @@ def test_api_list_for_helm(discovery: Discovery) -> None:
     assert len(versions) == len(set(versions))
 
 
-def test_json_and_back(discovery: Discovery) -> None:
+def test_discovery_round_trips_through_json(discovery: Discovery) -> None:
     assert Discovery.from_json(json.loads(json.dumps(discovery.to_json()))) == discovery
 
 
@@ -137,10 +137,10 @@ ROLES = Resource("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles
         (ROLES, ("", "a/b?c"), "/apis/rbac.authorization.k8s.io/v1/clusterroles/a%2Fb%3Fc"),
     ],
 )
-def test_paths(resource: Resource, arguments: tuple[str, ...], path: str) -> None:
+def test_builds_escaped_resource_paths(resource: Resource, arguments: tuple[str, ...], path: str) -> None:
     assert path_of(resource, *arguments) == path
 
 
-def test_an_object_of_a_namespaced_kind_needs_its_namespace() -> None:
+def test_path_of_namespaced_object_requires_namespace() -> None:
     with pytest.raises(ClusterError, match="Pod a: has no namespace"):
         path_of(PODS, "", "a")

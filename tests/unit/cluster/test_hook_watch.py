@@ -1,4 +1,4 @@
-"""What is said of a hook in states that simulated nodes never reach, and how long each is borne."""
+"""Report hook states that simulated nodes never reach."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def waiting(reason: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(
-    ("pods", "refusal", "text", "patience"),
+    ("pods", "rejection", "text", "patience"),
     [
         ([], "", "it has no pod", None),
         ([], "exceeded quota", "it does not start: exceeded quota", 30),
@@ -36,8 +36,10 @@ def waiting(reason: str) -> dict[str, Any]:
         ([pod("Running", {"terminated": {"exitCode": 0}}, {"running": {}})], "", "c1 runs on; a sidecar", None),
     ],
 )
-def test_why_a_hook_has_not_ended(pods: list[Any], refusal: str, text: str, patience: int | None) -> None:
-    standing = standing_of(JOB, pods, lambda: refusal, 600, str)
+def test_unfinished_hook_has_reason_and_grace_period(
+    pods: list[Any], rejection: str, text: str, patience: int | None
+) -> None:
+    standing = standing_of(JOB, pods, lambda: rejection, 600, str)
     assert text in standing.text
     assert (standing.patience if standing.obstacle else None) == patience
 
@@ -46,15 +48,15 @@ def test_why_a_hook_has_not_ended(pods: list[Any], refusal: str, text: str, pati
     ("condition", "end"),
     [("SuccessCriteriaMet", ""), ("FailureTarget", ""), ("Complete", "Succeeded"), ("Failed", "Failed")],
 )
-def test_only_the_final_conditions_end_a_job(condition: str, end: str) -> None:
+def test_only_terminal_conditions_end_a_job(condition: str, end: str) -> None:
     assert end_of(JOB | {"status": {"succeeded": 1, "conditions": [{"type": condition, "status": "True"}]}}) == end
 
 
-def test_an_evicted_pod_says_why() -> None:
+def test_evicted_pod_failure_includes_reason() -> None:
     evicted = pod("Failed", reason="Evicted", message="the node was low on memory")
     assert failure_of(evicted, [evicted], str).startswith("Evicted: the node was low on memory")
 
 
-def test_the_last_words_of_a_container_are_masked_before_they_are_shortened() -> None:
+def test_termination_message_is_masked_before_truncation() -> None:
     failed = pod("Failed", {"terminated": {"exitCode": 1, "message": "." * 150 + "swordfish" * 5}})
     assert "sword" not in failure_of(JOB, [failed], lambda text: text.replace("swordfish" * 5, "<secret>"))

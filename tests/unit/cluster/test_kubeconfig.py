@@ -1,4 +1,4 @@
-"""The resolved login as a kubeconfig: read back by the same loader that reads people's files."""
+"""Write resolved credentials as a kubeconfig for helm."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ FULL = Credential(
         FULL,
     ],
 )
-def test_a_login_is_the_same_when_it_is_read_back(
+def test_credentials_round_trip_through_kubeconfig(
     credential: Credential, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in ("HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy"):
@@ -59,13 +59,13 @@ def entry(credential: Credential) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("credential", "field", "expected"),
     [
-        # client-go refuses an authority that is not to be asked.
+        # client-go rejects a CA together with insecure-skip-tls-verify.
         (replace(FULL, verify=False), "certificate-authority-data", None),
         (replace(FULL, verify=False), "insecure-skip-tls-verify", True),
         (FULL, "insecure-skip-tls-verify", None),
         (FULL, "tls-server-name", "kubernetes"),
         (FULL, "proxy-url", "http://u:proxy-word@proxy:3128"),
-        # A proxy-url counts for every host.
+        # proxy-url applies to every host.
         (replace(FULL, no_proxy="10.0.0.0/8"), "proxy-url", None),
         (replace(FULL, no_proxy="other"), "proxy-url", "http://u:proxy-word@proxy:3128"),
         (FULL, "token", "the-token"),
@@ -73,17 +73,17 @@ def entry(credential: Credential) -> dict[str, Any]:
         (Credential(HOST, basic=f"Basic {base64.b64encode(b'me:pass:word').decode()}"), "password", "pass:word"),
     ],
 )
-def test_each_part_of_a_login_has_its_field(credential: Credential, field: str, expected: Any) -> None:
+def test_credential_parts_map_to_kubeconfig_fields(credential: Credential, field: str, expected: Any) -> None:
     assert entry(credential).get(field) == expected
 
 
-def test_nothing_but_the_login_is_needed() -> None:
+def test_generated_kubeconfig_references_no_files_or_plugins() -> None:
     text = json.dumps(kubeconfig_of(FULL))
     assert "exec" not in text
     assert "/" not in text.replace("https://", "").replace("http://", "").replace("\\/", "")
 
 
-def test_the_secrets_of_a_login_are_known() -> None:
+def test_lists_secret_parts_of_credentials() -> None:
     assert {"the-token", "THE-KEY", "proxy-word"} <= secrets_of(FULL)
     assert secrets_of(Credential(HOST, ca="CA")) == frozenset()
     basic = Credential(HOST, basic=f"Basic {base64.b64encode(b'me:word').decode()}")

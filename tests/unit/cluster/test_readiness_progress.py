@@ -1,4 +1,4 @@
-"""When a wait says something: soon, at once when there is news, and less and less often when there is none."""
+"""Rate-limit progress messages during a readiness wait."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ class Clock:
         return self.now
 
 
-def test_a_long_wait_repeats_itself_less_and_less_often(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_progress_messages_become_less_frequent_during_long_wait(monkeypatch: pytest.MonkeyPatch) -> None:
     clock = Clock()
     monkeypatch.setattr(readiness_progress, "time", clock)
-    told: list[str] = []
-    lines = Lines(told.append)
+    reported: list[str] = []
+    lines = Lines(reported.append)
     for second in range(301):
         clock.now = 1000.0 + second
         reason = "0 of 2 replicas" if second < 150 else "1 of 2 replicas"
         lines.tell({ObjectKey("apps", "Deployment", "web", "app"): Readiness("waiting", reason)})
-    seconds = [int(found[1]) for text in told if (found := re.search(r", (\d+) s: ", text))]
+    seconds = [int(found[1]) for text in reported if (found := re.search(r", (\d+) s: ", text))]
     assert seconds == [2, 7, 12, 17, 22, 28, 35, 44, 55, 69, 87, 109, 137, 150, 188, 235, 294]
-    assert told[13] == "waiting for 1 of 1 objects, 150 s: Deployment web/app (1 of 2 replicas)"
+    assert reported[13] == "waiting for 1 of 1 objects, 150 s: Deployment web/app (1 of 2 replicas)"

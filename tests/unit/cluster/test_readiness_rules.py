@@ -1,4 +1,4 @@
-"""When an object counts as ready, kind by kind, from what it says about itself."""
+"""Evaluate the readiness of each kind from its status."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def condition(kind: str, status: str, message: str = "", reason: str = "", **mor
 def of(
     api_version: str, kind: str, status: Any = None, spec: Any = None, metadata: dict[str, Any] | None = None
 ) -> Readiness:
-    """What is said of an object of generation 2, with these parts."""
+    """Evaluate an object of generation 2 with the given parts."""
     manifest: dict[str, Any] = {
         "apiVersion": api_version,
         "kind": kind,
@@ -264,7 +264,7 @@ PODS = {
         ),
         Readiness("waiting", 'container c: ImagePullBackOff, back-off "x"'),
     ),
-    "with an image that is none": (
+    "invalid image name": (
         of("v1", "Pod", {"phase": "Pending", "containerStatuses": container("waiting", reason="InvalidImageName")}),
         Readiness("failed", "container c: InvalidImageName"),
     ),
@@ -455,15 +455,15 @@ CASES = {
 
 
 @pytest.mark.parametrize(("found", "expected"), CASES.values(), ids=CASES)
-def test_readiness(found: Readiness, expected: Readiness) -> None:
+def test_evaluates_readiness_from_status(found: Readiness, expected: Readiness) -> None:
     assert found == expected
 
 
-def test_a_long_reason_is_cut() -> None:
+def test_long_readiness_reason_is_truncated() -> None:
     assert len(of("x.io/v1", "X", {"conditions": [condition("Ready", "False", "x" * 900)]}).reason) == 200
 
 
-def test_pods_that_are_refused_are_waited_for_a_while_only() -> None:
+def test_replica_failure_has_limited_grace_period() -> None:
     refused = of("apps/v1", "ReplicaSet", seen(conditions=[condition("ReplicaFailure", "True", "exceeded quota")]))
     assert refused == Readiness("waiting", "0 of 1 replicas available: exceeded quota")
     assert refused.patience == 30.0
@@ -481,7 +481,7 @@ def test_pods_that_are_refused_are_waited_for_a_while_only() -> None:
         (("", "Pod"), False),
     ],
 )
-def test_kinds_without_a_state_of_their_own(group_kind: tuple[str, str], stored: bool) -> None:
+def test_stateless_kinds_are_ready_once_stored(group_kind: tuple[str, str], stored: bool) -> None:
     assert is_ready_once_stored(group_kind) == stored
 
 
@@ -489,7 +489,7 @@ def by(manifest: dict[str, Any], *rules: dict[str, Any]) -> Readiness:
     return assess_by([ReadyRule.of({"kind": "X", **rule}) for rule in rules], manifest)
 
 
-def test_rules_of_a_definition() -> None:
+def test_evaluates_readiness_by_definition_rules() -> None:
     live: dict[str, Any] = {
         "apiVersion": "x.io/v1",
         "kind": "X",

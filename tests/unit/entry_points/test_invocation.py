@@ -1,4 +1,4 @@
-"""What steps give back to Ansible: results and diffs."""
+"""Convert step results and diffs to Ansible module results."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def lines(count: int, **changed: str) -> str:
         (Result(changed=True, failure="why"), {"changed": True, "failed": True, "msg": "why"}),
     ],
 )  # fmt: skip
-def test_results(result: Result, expected: dict[str, Any]) -> None:
+def test_result_converts_to_ansible_format(result: Result, expected: dict[str, Any]) -> None:
     assert result.to_ansible() == expected
 
 
@@ -54,15 +54,15 @@ def test_results(result: Result, expected: dict[str, Any]) -> None:
         (item("a: 1\n", "a: 1\n", reason="label only"), {"prepared": f"{HEADER}: label only\n"}),
     ],
 )  # fmt: skip
-def test_one_diff_per_object(made: PlanItem, expected: dict[str, str]) -> None:
+def test_each_plan_item_has_one_diff(made: PlanItem, expected: dict[str, str]) -> None:
     assert diff_of([made, made]) == [expected, expected]
 
 
-def test_no_items_no_diff() -> None:
+def test_empty_plan_has_no_diff() -> None:
     assert (diff_of([]), diff_lines([])) == ([], [])
 
 
-def test_a_change_far_down_in_a_long_text_is_shown() -> None:
+def test_change_near_end_of_long_object_is_shown() -> None:
     (diff,) = diff_of([item(lines(2000), lines(2000, line1500="changed"))])
     assert set(diff) == {"prepared"}
     assert "-1500\n+changed\n" in diff["prepared"]
@@ -70,18 +70,18 @@ def test_a_change_far_down_in_a_long_text_is_shown() -> None:
     assert diff["prepared"].count("\n") < 15
 
 
-def test_a_long_diff_is_cut_and_says_so() -> None:
+def test_long_diff_is_truncated_with_line_count() -> None:
     (diff,) = diff_of([item("", lines(5000))])
     assert diff["prepared"].count("\n") == 403
     assert diff["prepared"].endswith("… 4601 more lines\n")
 
 
-def test_the_same_as_lines() -> None:
+def test_diff_is_available_as_plain_lines() -> None:
     made = [item("a: 1\n", "a: 2\n"), item("", "", reason="why")]
     assert diff_lines(made) == [f"--- {HEADER}", f"+++ {HEADER}", "@@ -1,1 +1,1 @@", "-a: 1", "+a: 2", f"{HEADER}: why"]
 
 
-def test_whose_fields_change_hands_is_shown_behind_the_diff() -> None:
+def test_ownership_changes_follow_the_diff() -> None:
     made = item(
         "a: 1\n",
         "a: 2\n",
@@ -102,7 +102,7 @@ def test_whose_fields_change_hands_is_shown_behind_the_diff() -> None:
     assert diff_lines([made])[-5:] == facts
 
 
-def test_of_many_objects_those_that_matter_most_are_shown_and_the_others_counted() -> None:
+def test_shows_most_important_diffs_and_counts_the_rest() -> None:
     created = [item("", f"a: {number}\n") for number in range(1999)]
     for made in created:
         made.action = "create"
@@ -116,7 +116,7 @@ def test_of_many_objects_those_that_matter_most_are_shown_and_the_others_counted
     assert sum(line.startswith("---") for line in lines) == 100
 
 
-def test_a_result_is_bounded_whatever_objects_hold() -> None:
+def test_total_diff_size_is_bounded() -> None:
     huge = [item("", "x" * 3_000_000 + "\n") for _ in range(5)]
     long = [item("", "".join(f"{'y' * 90}\n" for _ in range(399))) for _ in range(95)]
     diffs = diff_of([*huge, *long])

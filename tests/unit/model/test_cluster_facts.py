@@ -1,4 +1,4 @@
-"""Which facts of a cluster make two renders different."""
+"""Decide which cluster facts affect a render."""
 
 from __future__ import annotations
 
@@ -22,16 +22,18 @@ OWN = ("own.io/v1", "own.io/v1/Thing")
         (Asked(("policy/v1",)), BEFORE, OTHER, False),
         (Asked(("own.io/v1",)), BEFORE, AFTER, False),
         (Asked(None), BEFORE, OTHER, False),
-        # Its own kinds are there after the first sync, and count as there before it.
+        # The chart's own CRDs exist after the first sync, and count as installed before it.
         (Asked(None, brings=OWN), BEFORE, AFTER, True),
         (Asked(("own.io/v1",), brings=OWN), BEFORE, AFTER, True),
     ],
 )
-def test_answers(asked: Asked, one: ClusterFacts, two: ClusterFacts, same: bool) -> None:
+def test_only_facts_used_by_chart_distinguish_clusters(
+    asked: Asked, one: ClusterFacts, two: ClusterFacts, same: bool
+) -> None:
     assert (asked.answers(one) == asked.answers(two)) is same
 
 
-def test_answers_are_plain_json_in_one_order() -> None:
+def test_used_facts_are_sorted_json() -> None:
     cluster = BEFORE.with_kinds(OWN)
     assert Asked(None, upgrade=True).answers(cluster) == {
         "apiVersions": ["apps/v1", "own.io/v1", "own.io/v1/Thing", "policy/v1"],

@@ -1,4 +1,4 @@
-"""Definition files: what is accepted, with which defaults, and what people read about their mistakes."""
+"""Parse add-on definitions: accepted fields, defaults and validation errors."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ GIT = "name: web\nnamespace: web\ngit: {path: web}\n"
 HELM = "name: web\nnamespace: web\nhelm: {repo: https://x.test, chart: web, version: 1.0.0"
 
 
-def test_the_chart_of_the_original() -> None:
+def test_parses_helm_definition() -> None:
     definition = parse_definition(LONGHORN, "addons/longhorn.yaml")
     assert definition.source == ChartSource("https://charts.longhorn.io/", "longhorn", "v1.10.2")
     assert definition.values == {"preUpgradeChecker": {"jobEnabled": False}}
@@ -50,7 +50,7 @@ def test_the_chart_of_the_original() -> None:
     assert definition.to_spec()["releaseName"] == "longhorn"
 
 
-def test_defaults() -> None:
+def test_omitted_fields_get_defaults() -> None:
     definition = parse_definition(UMAMI, "addons/umami.yaml")
     assert definition == Definition(
         name="umami", title="umami", category="", description="", namespace="umami", source=GitSource("umami"),
@@ -62,20 +62,20 @@ def test_defaults() -> None:
 
 
 @pytest.mark.parametrize("text", [LONGHORN, UMAMI, HELM + ", valuesFiles: [a.yaml]}\nmaxDelete: 0\nvalues: {a: [1]}"])
-def test_round_trips(text: str) -> None:
+def test_definition_round_trips_through_json_and_spec(text: str) -> None:
     definition = parse_definition(text, "x")
     assert Definition.from_json(definition.to_json()) == definition
     assert Definition.from_spec(definition.name, {**definition.to_spec(), "syncRequest": 3}) == definition
 
 
-def test_spec_is_a_copy_and_secrets_are_not_in_the_repr() -> None:
+def test_spec_is_a_copy_and_repr_omits_values() -> None:
     definition = parse_definition(GIT + "values: {password: hunter2}", "x")
     definition.to_spec()["values"]["password"] = "changed"
     assert definition.to_spec()["values"]["password"] == "hunter2"
     assert "hunter2" not in repr(definition)
 
 
-def test_a_broken_record_names_its_addon() -> None:
+def test_invalid_addon_resource_error_names_the_addon() -> None:
     with pytest.raises(DefinitionError) as caught:
         Definition.from_spec("web", {"namespace": "web"})
     assert str(caught.value) == "add-on web: spec of the record: helm, git: give exactly one source"
@@ -95,7 +95,7 @@ def test_a_broken_record_names_its_addon() -> None:
         "values: {anything: [1, {a: null}], 'Any Key': yes}\n",
     ],
 )
-def test_valid_fields(more: str) -> None:
+def test_accepts_valid_optional_fields(more: str) -> None:
     assert parse_definition(GIT + more, "x").name == "web"
 
 
@@ -114,7 +114,7 @@ def test_valid_fields(more: str) -> None:
         "git: {path: a/b..c/.d, revision: other-branch}",
     ],
 )
-def test_valid_sources(source: str) -> None:
+def test_accepts_valid_sources(source: str) -> None:
     assert parse_definition(f"name: web\nnamespace: web\n{source}", "x").name == "web"
 
 
@@ -214,7 +214,7 @@ def test_valid_sources(source: str) -> None:
          "Quote text that contains a colon, or check the indentation."),
     ],
 )  # fmt: skip
-def test_faults_in_words(text: str, message: str) -> None:
+def test_invalid_definition_error_names_field_and_problem(text: str, message: str) -> None:
     with pytest.raises(DefinitionError) as caught:
         parse_definition(text, "x")
     assert str(caught.value) == message
@@ -224,8 +224,9 @@ def test_faults_in_words(text: str, message: str) -> None:
 @pytest.mark.parametrize(
     "word", ["y", "n", "yes", "no", "on", "off", "true", "false", "null", "123", "1e3", "0x1f", "0755"]
 )
-def test_trap_08_a_name_that_yaml_reads_as_something_else_is_refused(word: str) -> None:
-    """A chart writes ``app.kubernetes.io/instance: y`` without quotes, and the API server gets a truth value."""
+@pytest.mark.case("trap-08")
+def test_rejects_name_that_yaml_parses_as_non_string(word: str) -> None:
+    """A chart writes ``app.kubernetes.io/instance: y`` unquoted, so the API server receives a boolean."""
     for field, text in (
         ("name", GIT.replace("name: web", f"name: '{word}'", 1)),
         ("releaseName", GIT + f"releaseName: '{word}'"),
@@ -238,7 +239,7 @@ def test_trap_08_a_name_that_yaml_reads_as_something_else_is_refused(word: str) 
 
 
 @pytest.mark.parametrize("word", ["yy", "node", "1-2", "12a", "1e3x", "e3", "2024-01-01", "null-1"])
-def test_names_that_are_text(word: str) -> None:
+def test_accepts_names_that_yaml_parses_as_strings(word: str) -> None:
     assert parse_definition(f"name: '{word}'\nnamespace: web\ngit: {{path: a}}\n", "x").release_name == word
 
 
@@ -259,7 +260,7 @@ def test_names_that_are_text(word: str) -> None:
         (f"name: {'a' * 64}", None),
     ],
 )
-def test_claimed_name(text: str, name: str | None) -> None:
+def test_extracts_addon_name_from_invalid_definition(text: str, name: str | None) -> None:
     assert claimed_name(text, "x") == name
 
 
@@ -289,16 +290,18 @@ def _definitions(edges: dict[str, list[str]]) -> dict[str, Definition]:
          {"web": "add-on web: dependsOn: there is no add-on databse. Did you mean database?"}),
     ],
 )  # fmt: skip
-def test_dependency_order(edges: dict[str, list[str]], order: list[str], errors: dict[str, str]) -> None:
+def test_orders_addons_by_dependencies_and_reports_cycles(
+    edges: dict[str, list[str]], order: list[str], errors: dict[str, str]
+) -> None:
     found, faults = dependency_order(_definitions(edges), known={"recorded"})
     assert (found, {name: str(fault) for name, fault in faults.items()}) == (order, errors)
 
 
-def test_unknown_names_are_no_concern_without_a_set_of_known_ones() -> None:
+def test_unknown_dependency_is_allowed_without_list_of_known_addons() -> None:
     assert dependency_order(_definitions({"a": ["absent"]})) == (["a"], {})
 
 
-def test_every_part_of_the_schema_is_closed_and_described() -> None:
+def test_definition_schema_is_closed_and_documented() -> None:
     jsonschema.Draft202012Validator.check_schema(DEFINITION_SCHEMA)
 
     def walk(schema: dict[str, Any], path: str) -> None:

@@ -1,4 +1,4 @@
-"""What people and programs get to see of a change."""
+"""Compute unified diffs and JSON patches between objects."""
 
 from __future__ import annotations
 
@@ -10,9 +10,11 @@ from typing import Any
 import jsonpatch
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.model import difference as difference_module
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.difference import comparable, difference
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.masking import Mask, Placeholders
-from tests.unit.model.counted_calls import calls_of
+from tests.support import sampling
+from tests.support.counted_calls import calls_of
 
 MASK = Mask(Placeholders(b"key"))
 LABEL = "rendimiento.ai/addon"
@@ -33,26 +35,28 @@ def config_map(data: Any, **metadata: Any) -> dict[str, Any]:
         ({"name": "a", "labels": None}, {"name": "a", "labels": None}),
     ],
 )  # fmt: skip
-def test_comparable(metadata: dict[str, Any], expected: dict[str, Any]) -> None:
+def test_comparison_ignores_status_server_metadata_and_owner_label(
+    metadata: dict[str, Any], expected: dict[str, Any]
+) -> None:
     manifest = {"kind": "A", "metadata": metadata, "spec": {"status": 1}, "status": {"x": 1}}
     original = json.dumps(manifest)
     assert comparable(manifest) == {"kind": "A", "metadata": expected, "spec": {"status": 1}}
     assert json.dumps(manifest) == original
 
 
-def test_comparable_of_odd_shapes() -> None:
+def test_comparison_tolerates_malformed_metadata() -> None:
     assert comparable({"metadata": {"uid": "1"}}) == {}
     assert comparable({"metadata": "x"}) == {"metadata": "x"}
 
 
-def test_nothing_differs() -> None:
+def test_equal_objects_have_empty_diff() -> None:
     same = difference(config_map({"a": "1"}, uid="1", labels={LABEL: "x"}), config_map({"a": "1"}), MASK)
     assert (same.changed, same.patch, same.unified("x")) == (False, [], "")
     assert same.before == same.after == ""
     assert difference(None, None, MASK).changed is False
 
 
-def test_an_update() -> None:
+def test_update_has_patch_and_unified_diff() -> None:
     change = difference(config_map({"a": "1", "b": "x\ny\n"}), config_map({"a": "2", "b": "x\nz\n"}), MASK)
     assert change.changed
     assert change.patch == [
@@ -77,7 +81,7 @@ def test_an_update() -> None:
     )
 
 
-def test_creation_and_deletion() -> None:
+def test_create_and_delete_diffs_show_whole_object() -> None:
     manifest = {"kind": "A", "b": 1}
     create, delete = difference(None, manifest, MASK), difference(manifest, None, MASK)
     assert (create.before, create.after) == ("", "b: 1\nkind: A\n")
@@ -89,7 +93,7 @@ def test_creation_and_deletion() -> None:
     )
 
 
-def test_secret_values_show_as_changed_and_never_as_themselves() -> None:
+def test_diff_shows_changed_secret_keys_without_values() -> None:
     def secret(**values: str) -> dict[str, Any]:
         return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "data": values}
 
@@ -104,19 +108,21 @@ def test_secret_values_show_as_changed_and_never_as_themselves() -> None:
     assert f"   a: {MASK.placeholders.of('one')}\n" in change.unified("s")
 
 
-def test_true_is_not_one_and_key_order_is_no_difference() -> None:
+def test_diff_distinguishes_true_from_one_and_ignores_key_order() -> None:
     assert difference({"a": True}, {"a": 1}, MASK).changed
     assert not difference({"a": 1, "b": 2}, {"b": 2, "a": 1}, MASK).changed
     assert difference({"b": 2, "a": 1}, {"a": 1, "b": 3}, MASK).unified("x").count("\n-") == 1
 
 
-def test_b25_a_difference_in_carriage_returns_only_is_visible() -> None:
+@pytest.mark.case("B25")
+def test_diff_shows_carriage_return_changes() -> None:
     change = difference(config_map({"a": "x\ny\n"}), config_map({"a": "x\r\ny\r\n"}), MASK)
     assert "-    x\n-    y\n+    x␍\n+    y␍\n" in change.unified("x")
     assert change.patch == [{"op": "replace", "path": "/data/a", "value": "x\r\ny\r\n"}]
 
 
-def test_b20_base64_noise_is_shortened_in_the_diff_and_not_in_the_patch() -> None:
+@pytest.mark.case("B20")
+def test_long_base64_is_shortened_in_diff_but_not_in_patch() -> None:
     old, new = (base64.b64encode(bytes(range(200)) + end).decode() for end in (b"a", b"b"))
     change = difference(config_map({"ca": old}), config_map({"ca": new}), MASK)
     removed, added = [line for line in change.unified("x").splitlines() if line[:4] in ("-  c", "+  c")]
@@ -125,7 +131,7 @@ def test_b20_base64_noise_is_shortened_in_the_diff_and_not_in_the_patch() -> Non
     assert change.patch == [{"op": "replace", "path": "/data/ca", "value": new}]
 
 
-def test_long_lines_are_shown_around_their_first_difference() -> None:
+def test_long_lines_are_shown_around_first_difference() -> None:
     panels = ",".join(f'{{"panel": {at}}}' for at in range(1000))
     before, after = config_map({"a": panels}), config_map({"a": panels.replace('{"panel": 700}', '{"panel": "x"}')})
     change = difference(before, after, MASK)
@@ -147,7 +153,7 @@ def test_long_lines_are_shown_around_their_first_difference() -> None:
     ("before", "after"),
     [(["{x}a"], ["{x}b"]), (["{x}"], ["{x}a"]), (["{x}a"], ["z", "{x}b", "y"]), (["{x}a", "{x}b"], ["{x}b", "{x}c"])],
 )
-def test_long_lines_that_differ_never_look_the_same(length: int, before: list[str], after: list[str]) -> None:
+def test_different_long_lines_stay_different_after_shortening(length: int, before: list[str], after: list[str]) -> None:
     text = "word " * (length // 5)
     old, new = ("\n".join(line.format(x=text) for line in lines) for lines in (before, after))
     change = difference(config_map({"a": old}), config_map({"a": new}), MASK)
@@ -165,12 +171,12 @@ def test_long_lines_that_differ_never_look_the_same(length: int, before: list[st
         (0, "… 3 more lines\n"),
     ],
 )
-def test_long_diffs_are_cut(limit: int, end: str) -> None:
+def test_diff_is_truncated_at_line_limit(limit: int, end: str) -> None:
     assert difference(None, {"a": 1, "b": 2}, MASK).unified("x", limit).endswith(end)
 
 
 @pytest.mark.parametrize(("limit", "more"), [(10_000, 0), (200, 82), (60, 99), (10, 101), (0, 101)])
-def test_diffs_are_cut_between_lines(limit: int, more: int) -> None:
+def test_diff_is_truncated_between_lines_at_character_limit(limit: int, more: int) -> None:
     change = difference(None, {f"k{at:02}": "x" for at in range(100)}, MASK)
     text = change.unified("x", limit_characters=limit)
     lines = text.splitlines()
@@ -180,22 +186,24 @@ def test_diffs_are_cut_between_lines(limit: int, more: int) -> None:
     assert len(text) <= max(limit, len("--- x\n+++ x\n… 101 more lines\n"))
 
 
-def test_both_limits_hold() -> None:
+def test_diff_respects_line_and_character_limits_together() -> None:
     change = difference(None, {f"k{at:02}": "x" for at in range(100)}, MASK)
     assert change.unified("x", 5, 10_000).splitlines()[-1] == "… 96 more lines"
     assert change.unified("x", 90, 100).splitlines()[-1] == "… 94 more lines"
 
 
-def test_a_table_of_equal_lines_is_one_hunk_and_little_work() -> None:
-    chance = random.Random(9)
+def test_diff_of_repetitive_lines_is_one_hunk_with_bounded_work(monkeypatch: pytest.MonkeyPatch) -> None:
+    limit = 200_000
+    monkeypatch.setattr(difference_module, "_MOST_COMPARISONS", limit)
+    rng = random.Random(9)
 
     def table() -> str:
-        return "".join(f"row {chance.randrange(150)}\n" for _ in range(60_000))
+        return "".join(f"row {rng.randrange(150)}\n" for _ in range(8000))
 
     head, tail = "".join(f"first {at}\n" for at in range(9)), "".join(f"last {at}\n" for at in range(9))
     change = difference(config_map({"a": head + table() + tail}), config_map({"a": head + table() + tail}), MASK)
     shown: list[str] = []
-    assert calls_of(lambda: shown.append(change.unified("x"))) < 10_000_000
+    assert calls_of(lambda: shown.append(change.unified("x"))) < limit
     lines = shown[0].splitlines()[2:]
     assert sum(line.startswith("@@") for line in lines) == 1
     assert lines[1:4] == ["     first 6", "     first 7", "     first 8"]
@@ -204,8 +212,8 @@ def test_a_table_of_equal_lines_is_one_hunk_and_little_work() -> None:
     assert change.unified("x", 10).splitlines() == [*shown[0].splitlines()[:12], f"… {len(lines) - 10} more lines"]
 
 
-def test_a_large_object_with_small_changes_has_small_hunks() -> None:
-    """As many lines of few sorts as definitions of resources have."""
+def test_small_changes_in_large_object_have_small_hunks() -> None:
+    """The input repeats a few lines many times, as a large CRD does."""
     sorts = ["type: string", "type: object", "description: x", "properties:"]
     lines = [sorts[at % 4] if at % 5 else f"field{at}:" for at in range(10_000)]
     other = list(lines)
@@ -217,22 +225,22 @@ def test_a_large_object_with_small_changes_has_small_hunks() -> None:
     assert sum(line.startswith("-") for line in shown[2:]) == 100
 
 
-def test_a_change_that_looks_like_none_is_one() -> None:
+def test_diff_reports_change_between_identical_looking_characters() -> None:
     change = difference(config_map({"a": "\\u200b\n"}), config_map({"a": "\u200b\n"}), MASK)
     assert change.changed
     assert change.unified("x") == "--- x\n+++ x\n… differs only in characters that look the same\n"
 
 
-def test_diffs_by_chance_rebuild_the_other_side() -> None:
-    """The hunks are valid (their ranges too) and the patch leads from one side to the other."""
-    chance = random.Random(7)
+def test_random_diffs_and_patches_reproduce_new_object() -> None:
+    """Also checks the line ranges of the hunks."""
+    rng = sampling.generator("diffs")
 
     def value(depth: int = 0) -> Any:
-        if depth < 3 and chance.random() < 0.6:
-            return {chance.choice("abcdef"): value(depth + 1) for _ in range(5)}
-        return [chance.choice("xyz") for _ in range(chance.randint(0, 4))]
+        if depth < 3 and rng.random() < 0.6:
+            return {rng.choice("abcdef"): value(depth + 1) for _ in range(5)}
+        return [rng.choice("xyz") for _ in range(rng.randint(0, 4))]
 
-    for _ in range(200):
+    for _ in range(sampling.count(sample=50, full=200)):
         before, after = {"k": value()}, {"k": value()}
         change = difference(before, after, MASK)
         assert jsonpatch.apply_patch(before, change.patch) == after

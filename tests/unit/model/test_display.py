@@ -1,15 +1,15 @@
-"""YAML as people get to see it: whatever is invisible shows, and nothing does anything to a terminal."""
+"""Format YAML for display, with invisible and control characters made visible."""
 
 from __future__ import annotations
 
 import base64
-import random
 from typing import Any
 
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.display import display
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.yaml_documents import dump_yaml, read_one
+from tests.support import sampling
 
 BASE64 = base64.b64encode(bytes(range(200))).decode()
 
@@ -55,7 +55,7 @@ LOOKS_LIKE_SOMETHING_ELSE = [
         *({"k": text, text: "v"} for text in LOOKS_LIKE_SOMETHING_ELSE),
     ],
 )
-def test_plain_things_look_as_they_do_in_yaml(value: Any) -> None:
+def test_ordinary_values_are_displayed_as_yaml(value: Any) -> None:
     assert display(value) == dump_yaml(value, sort_keys=True)
 
 
@@ -77,27 +77,28 @@ def test_plain_things_look_as_they_do_in_yaml(value: Any) -> None:
         ),
         ("x\ufe0f", 'a: "x\\ufe0f"\n'),
         ("x\u2800", 'a: "x\\u2800"\n'),
-        # What looks like a mark is none.
+        # Literal marker characters are escaped.
         ("x␍\ny·\ny ·\n", "a: |\n  x\\u240d\n  y\\u00b7\n  y·\\u00b7\n"),
         ("a · b\n", "a: |\n  a · b\n"),
-        # In one line there are quotes to escape in.
+        # Single-line strings use quoted escapes.
         ("x\r", 'a: "x\\r"\n'),
         ("x\ty", 'a: "x\\ty"\n'),
         ("\x1b]0;title\x07\\", 'a: "\\e]0;title\\u0007\\\\"\n'),
         ("\u202e\u200b", 'a: "\\u202e\\u200b"\n'),
     ],
 )
-def test_invisible_characters_show(text: str, shown: str) -> None:
+def test_invisible_characters_are_made_visible(text: str, shown: str) -> None:
     assert display({"a": text}) == shown
 
 
 @pytest.mark.parametrize("text", ["x\ny", "x\x1by", "x\u202ey", "x\ufe0fy"])
-def test_keys_are_one_line(text: str) -> None:
+def test_keys_are_displayed_on_one_printable_line(text: str) -> None:
     (line, rest) = display({text: 1}).split("\n")
     assert (line.isprintable(), rest) == (True, "")
 
 
-def test_b20_base64_noise_is_shortened() -> None:
+@pytest.mark.case("B20")
+def test_long_base64_is_shortened_for_display() -> None:
     shown = display({"caBundle": BASE64, "b": f"ca: {BASE64}\nx: y\n"})
     noise = f"{BASE64[:20]}… ({len(BASE64)} characters of base64, "
     assert BASE64[:30] not in shown
@@ -108,38 +109,38 @@ def test_b20_base64_noise_is_shortened() -> None:
 
 
 @pytest.mark.parametrize("text", ["a" * 300, "/srv/data" * 20, "9" * 150, "0123456789abcdef" * 8, BASE64[:100]])
-def test_other_long_words_are_whole(text: str) -> None:
+def test_long_words_that_are_not_base64_are_not_shortened(text: str) -> None:
     assert text in display({"a": text})
 
 
-def test_what_differs_looks_different_and_is_printable() -> None:
-    """By chance: texts of characters that are easily mixed up."""
-    chance = random.Random(3)
+def test_different_random_strings_display_differently_and_printably() -> None:
+    """Uses characters that are easy to confuse."""
+    rng = sampling.generator("confusable strings")
     alphabet = "ab \t\r\n·␍␉␛\x1b\u200b\u202e\u00a0:#-"
     seen: dict[str, str] = {}
-    for _ in range(20_000):
-        text = "".join(chance.choices(alphabet, k=chance.randint(0, 6)))
+    for _ in range(sampling.count(sample=4000, full=20_000)):
+        text = "".join(rng.choices(alphabet, k=rng.randint(0, 6)))
         shown = display({"a": text})
         assert all(line.isprintable() for line in shown.split("\n"))
         assert seen.setdefault(shown, text) == text
 
 
-def test_plain_values_by_chance_can_be_read_back() -> None:
-    chance = random.Random(4)
+def test_displayed_random_values_parse_back_unchanged() -> None:
+    rng = sampling.generator("displayed values")
 
     def value(depth: int) -> Any:
-        match chance.randint(0, 5 if depth < 4 else 3):
+        match rng.randint(0, 5 if depth < 4 else 3):
             case 0:
-                return chance.choice([None, True, False, 0, -7, 10**12, 2.5, {}, []])
+                return rng.choice([None, True, False, 0, -7, 10**12, 2.5, {}, []])
             case 1 | 2:
-                return "".join(chance.choices("abyn01.:-# e'\"", k=chance.randint(0, 8))).rstrip()
+                return "".join(rng.choices("abyn01.:-# e'\"", k=rng.randint(0, 8))).rstrip()
             case 3:
-                return "\n".join(chance.choices(["x", "y: z", "# c", "", "- d"], k=chance.randint(2, 5))) + "x"
+                return "\n".join(rng.choices(["x", "y: z", "# c", "", "- d"], k=rng.randint(2, 5))) + "x"
             case 4:
-                return {chance.choice(["a", "b", "on", "1", "c d"]): value(depth + 1) for _ in range(4)}
+                return {rng.choice(["a", "b", "on", "1", "c d"]): value(depth + 1) for _ in range(4)}
             case _:
                 return [value(depth + 1) for _ in range(3)]
 
-    for _ in range(500):
+    for _ in range(sampling.count(sample=100, full=500)):
         made = {"root": value(0)}
         assert read_one(display(made), "x.yaml") == made

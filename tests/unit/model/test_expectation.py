@@ -1,4 +1,4 @@
-"""What a run takes for a review, and what it refuses: nothing unclear may approve anything."""
+"""Parse the expected plan or digest, and reject ambiguous input."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ADDON = {
 PLAN = {"schemaVersion": 1, "commit": "c", "comparable": True, "addons": {"web": ADDON}}
 
 
-def test_a_plan_is_the_same_as_file_text_data_and_outline(tmp_path: Path) -> None:
+def test_expected_plan_can_be_file_string_data_or_outline(tmp_path: Path) -> None:
     file = tmp_path / "plan.json"
     file.write_text(json.dumps(PLAN))
     expected = read_expectation(PLAN, None)
@@ -35,7 +35,7 @@ def test_a_plan_is_the_same_as_file_text_data_and_outline(tmp_path: Path) -> Non
     assert [read_expectation(form, None) for form in (str(file), json.dumps(PLAN), outline(PLAN))] == [expected] * 3
 
 
-def test_an_outline_has_nothing_that_ansible_could_take_for_a_template() -> None:
+def test_plan_outline_contains_no_jinja_syntax() -> None:
     assert "{{" not in json.dumps(outline(PLAN))
 
 
@@ -43,14 +43,14 @@ def test_an_outline_has_nothing_that_ansible_could_take_for_a_template() -> None
     ("given", "digests"),
     [(ONE, {"": ONE}), (f"web:{ONE}, db:{OTHER}", {"web": ONE, "db": OTHER}), ({"web": ONE}, {"web": ONE}), ({}, {})],
 )
-def test_forms_of_digests(given: Any, digests: dict[str, str]) -> None:
+def test_expected_digest_can_be_string_list_or_map(given: Any, digests: dict[str, str]) -> None:
     expected = read_expectation(None, given)
     assert expected is not None
     assert {name: addon.digest for name, addon in expected.addons.items()} == digests
 
 
 @pytest.mark.parametrize(
-    ("plan", "digest", "told"),
+    ("plan", "digest", "reported"),
     [
         ("", None, "addon_expect_plan: is empty"),
         (None, "", "addon_expect_digest: is empty"),
@@ -68,6 +68,6 @@ def test_forms_of_digests(given: Any, digests: dict[str, str]) -> None:
         (None, False, "is not one digest"),
     ],
 )
-def test_what_is_no_review_is_refused(plan: Any, digest: Any, told: str) -> None:
-    with pytest.raises(OptionError, match=told):
+def test_rejects_invalid_expected_plan_or_digest(plan: Any, digest: Any, reported: str) -> None:
+    with pytest.raises(OptionError, match=reported):
         read_expectation(plan, digest)

@@ -1,4 +1,4 @@
-"""Which fields of which objects a rule of a definition names."""
+"""Match the field rules of a definition against objects."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ SECRET = ObjectKey("", "Secret", "web", "api")
         ({"name": "api"}, True, True),
     ],
 )
-def test_what_is_absent_matches_everything(match: dict[str, str], deployment: bool, secret: bool) -> None:
+def test_omitted_rule_selector_matches_every_object(match: dict[str, str], deployment: bool, secret: bool) -> None:
     rule = FieldRule.of({"pointers": ["/spec/replicas", "/data"], **match})
     assert (rule.matches(DEPLOYMENT), rule.matches(SECRET)) == (deployment, secret)
     assert paths_for([rule], DEPLOYMENT) == ([("spec", "replicas"), ("data",)] if deployment else [])
@@ -42,7 +42,7 @@ def test_what_is_absent_matches_everything(match: dict[str, str], deployment: bo
         ("/", ("",)),
     ],
 )
-def test_pointers_are_read_by_rfc_6901(pointer: str, path: tuple[str, ...]) -> None:
+def test_pointers_are_parsed_as_rfc_6901(pointer: str, path: tuple[str, ...]) -> None:
     assert path_of_pointer(pointer) == path
 
 
@@ -61,7 +61,7 @@ def test_pointers_are_read_by_rfc_6901(pointer: str, path: tuple[str, ...]) -> N
         "/metadata/annotations/rendimiento.ai~1keep",
     ],
 )
-def test_what_makes_the_object_ours_is_never_ignored(pointer: str) -> None:
+def test_identity_status_and_ownership_fields_cannot_be_ignored(pointer: str) -> None:
     assert why_never_ignored(path_of_pointer(pointer))
 
 
@@ -80,5 +80,5 @@ def test_what_makes_the_object_ours_is_never_ignored(pointer: str) -> None:
         "/spec/template/metadata/labels/rendimiento.ai~1addon",
     ],
 )
-def test_anything_else_may_be_ignored(pointer: str) -> None:
+def test_ordinary_fields_can_be_ignored(pointer: str) -> None:
     assert why_never_ignored(path_of_pointer(pointer)) == ""

@@ -1,4 +1,4 @@
-"""Single fields of an object, by path."""
+"""Read and change object fields by path."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ OBJECT: dict[str, Any] = {"spec": {"replicas": 3, "containers": [{"name": "main"
         ((), OBJECT),
     ],
 )
-def test_value_at_a_path(path: tuple[str, ...], value: Any) -> None:
+def test_returns_value_at_path(path: tuple[str, ...], value: Any) -> None:
     found = value_at(OBJECT, path)
     assert found is value or found == value
 
@@ -53,19 +53,21 @@ def test_value_at_a_path(path: tuple[str, ...], value: Any) -> None:
         ({"m": [1]}, ("m", "7"), None),
     ],
 )
-def test_the_same_field_in_another_state(live: Any, path: tuple[str, ...], place: tuple[str, ...] | None) -> None:
+def test_finds_corresponding_field_in_live_object(
+    live: Any, path: tuple[str, ...], place: tuple[str, ...] | None
+) -> None:
     body = {"a": {"b": 2}, "l": [{"name": "x", "v": 2}], "m": [3]}
     assert place_in(live, body, path) == place
 
 
-def test_a_volume_that_is_mounted_twice_is_found_by_where() -> None:
+def test_matches_volume_mounts_by_mount_path() -> None:
     body = {"m": [{"name": "v", "mountPath": "/a"}, {"name": "v", "mountPath": "/b"}]}
     live = {"m": [{"name": "v", "mountPath": "/b", "readOnly": True}, {"name": "v", "mountPath": "/a"}]}
     assert place_in(live, body, ("m", "0")) == ("m", "1")
     assert place_in(live, body, ("m", "1")) == ("m", "0")
 
 
-def test_copies_differ_in_one_field() -> None:
+def test_setting_and_removing_fields_returns_copies() -> None:
     assert with_value({"a": [{"b": 1}]}, ("a", "0", "b"), 2) == {"a": [{"b": 2}]}
     assert with_value({"a": [{"b": 1}, 5]}, ("a", "0"), NOTHING) == {"a": [5]}
     assert with_value({"a": {}}, ("a", "new"), {}) == {"a": {"new": {}}}
@@ -95,5 +97,5 @@ def test_copies_differ_in_one_field() -> None:
         ({"l": [{"e": {}}]}, {"l": [{"e": {"x": 1}}, {"e": {}}]}, []),
     ],
 )
-def test_what_gets_empty(body: Any, live: Any, paths: list[tuple[str, ...]]) -> None:
+def test_finds_fields_that_desired_object_empties(body: Any, live: Any, paths: list[tuple[str, ...]]) -> None:
     assert list(emptied_in(body, live)) == paths

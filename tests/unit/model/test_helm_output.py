@@ -1,4 +1,4 @@
-"""Documents of ``helm template``, and the templates they are from; the texts are from helm 4.3.1."""
+"""Split ``helm template`` output into documents and find their templates. Samples are from Helm 4.3.1."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ def sources(text: str) -> list[tuple[str, str]]:
     return [(item.manifest["kind"], item.source) for item in read_helm_output(text, "web-1.2.3")[0]]
 
 
-def test_each_document_has_its_template() -> None:
+def test_each_document_is_attributed_to_its_template() -> None:
     text = (
         "---\n# Source: web/charts/db/templates/a b.yaml\nkind: A\n"
         "---\n# Source: web/templates/two.yaml\n# a comment\n\nkind: B\n"
@@ -27,7 +27,7 @@ def test_each_document_has_its_template() -> None:
     ]
 
 
-def test_a_comment_in_a_document_of_its_own_and_several_documents_after_it() -> None:
+def test_source_comment_applies_to_following_documents() -> None:
     text = (
         "---\n# Source: web/crds/one.yaml\n# only a comment\n---\nkind: A\n---\nkind: B\n---\n"
         "---\n# Source: web/crds/two.yaml\n---\n# Source: https://example.com/two.yaml\nkind: C\n"
@@ -42,27 +42,28 @@ def test_a_comment_in_a_document_of_its_own_and_several_documents_after_it() -> 
 
 
 @pytest.mark.parametrize("text", ["", "\n", "---\n# Source: web/templates/a.yaml\n# nothing\n"])
-def test_a_chart_that_renders_nothing(text: str) -> None:
+def test_empty_helm_output_has_no_documents(text: str) -> None:
     assert read_helm_output(text, "web-1.2.3") == ([], [])
 
 
-def test_what_names_no_template_is_from_the_chart() -> None:
+def test_document_without_source_comment_is_attributed_to_chart() -> None:
     assert sources("kind: A\n") == [("A", "web-1.2.3")]
 
 
-def test_yaml_means_what_it_means_to_kubernetes() -> None:
+def test_helm_output_uses_kubernetes_yaml_rules() -> None:
     text = "---\n# Source: web/templates/a.yaml\nkind: A\nmode: 0755\nyes: 1e3\n"
     ((item,), _) = read_helm_output(text, "web-1.2.3")
     assert item.manifest == {"kind": "A", "mode": 493, "true": 1000}
 
 
-def test_a_fault_names_the_template_and_the_rendered_line() -> None:
+def test_parse_error_names_template_and_rendered_line() -> None:
     with pytest.raises(DocumentError) as caught:
         read_helm_output("---\n# Source: web/templates/a.yaml\nkind: A\na: .inf\n", "web-1.2.3")
     assert caught.value.subject == "rendered web/templates/a.yaml:2"
 
 
-def test_b05_of_a_key_that_stands_twice_the_last_value_counts_with_a_warning() -> None:
+@pytest.mark.case("B05")
+def test_duplicate_key_in_helm_output_uses_last_value_and_warns() -> None:
     text = (
         "---\n# Source: web/templates/a.yaml\nkind: A\nmetadata:\n  labels:\n    x: one\n    x: one\n"
         "data:\n  k: sesame\n  k: open\n"
@@ -84,7 +85,7 @@ def test_b05_of_a_key_that_stands_twice_the_last_value_counts_with_a_warning() -
     ]
 
 
-def test_very_many_keys_that_stand_twice_are_counted() -> None:
+def test_duplicate_key_warnings_are_capped_and_counted() -> None:
     text = "---\n# Source: web/templates/a.yaml\n" + "".join(f"k{number}: 1\nk{number}: 2\n" for number in range(50))
     _, warnings = read_helm_output(text, "web-1.2.3")
     assert len(warnings) == 21
@@ -106,7 +107,8 @@ def test_very_many_keys_that_stand_twice_are_counted() -> None:
         ("---\n# Source: w/templates/a.yaml\nkind: A\na: |\n  ...\n  ---\n  ---x\n  b\nb: ...\n", "A", False),
     ],
 )
-def test_b16_documents_end_where_helm_ends_them(text: str, kinds: str, warned: bool) -> None:
+@pytest.mark.case("B16")
+def test_documents_are_split_where_helm_splits_them(text: str, kinds: str, warned: bool) -> None:
     documents, warnings = read_helm_output(text, "w")
     assert "".join(item.manifest["kind"] for item in documents) == kinds
     assert (
@@ -115,14 +117,16 @@ def test_b16_documents_end_where_helm_ends_them(text: str, kinds: str, warned: b
     )
 
 
-def test_b16_text_within_an_object_stays_as_it_is() -> None:
+@pytest.mark.case("B16")
+def test_separators_inside_block_scalar_are_preserved() -> None:
     block = "---\n-----BEGIN X-----\n...\n# ---\n"
     indented = "".join(f"    {line}\n" for line in block.splitlines())
     ((item,), _) = read_helm_output(f"---\n# Source: w/templates/a.yaml\ndata:\n  a: |\n{indented}", "w")
     assert item.manifest["data"]["a"] == block
 
 
-def test_b17_a_text_that_is_no_object_is_there_to_be_complained_about() -> None:
+@pytest.mark.case("B17")
+def test_non_object_documents_are_kept_for_validation() -> None:
     text = "---\n# Source: w/crds/a.yaml\nThank you\n---\n{}\n---\nnull\n---\n# nothing\n"
     documents, _ = read_helm_output(text, "w")
     assert [(item.manifest, item.source) for item in documents] == [
@@ -135,6 +139,7 @@ def test_b17_a_text_that_is_no_object_is_there_to_be_complained_about() -> None:
     "comments",
     ["# Copyright\n---\n", "---\n# Copyright\n---\n", "#\n\n---\n---\n\n--- # and\n", "\r\n# x\r\n---\r\n"],
 )
-def test_trap_11_comments_before_the_first_object_do_not_hide_its_template(comments: str) -> None:
+@pytest.mark.case("trap-11")
+def test_leading_comments_do_not_hide_source_template(comments: str) -> None:
     text = f"---\n# Source: w/crds/a.yaml\n{comments}kind: A\n---\n# Source: w/templates/b.yaml\n# only a comment\n"
     assert sources(text) == [("A", "w/crds/a.yaml")]

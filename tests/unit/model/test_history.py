@@ -1,4 +1,4 @@
-"""Which entries a history keeps, and how it names jobs."""
+"""Maintain the sync history and identify CI jobs."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ def entry(run: int, outcome: str, **more: Any) -> Entry:
         (entry(1, "Synced"), entry(2, "Synced"), None),
     ],
 )
-def test_a_new_entry(last: Entry, new: Entry, history: list[Entry] | None) -> None:
+def test_new_history_entry_replaces_merges_or_prepends(last: Entry, new: Entry, history: list[Entry] | None) -> None:
     assert with_entry([last], new) == (history or [new, last])
 
 
 @pytest.mark.parametrize(("outcome", "oldest"), [("Synced", 11), ("Error", 0)])
-def test_ten_are_kept_and_the_last_success_among_them(outcome: str, oldest: int) -> None:
+def test_history_keeps_ten_entries_including_last_success(outcome: str, oldest: int) -> None:
     history = reduce(with_entry, [entry(run, outcome, commit=run) for run in range(1, 21)], [entry(0, "Synced")])
     assert [one["run"] for one in history] == [*range(20, 11, -1), oldest]
 
@@ -44,5 +44,5 @@ def test_ten_are_kept_and_the_last_success_among_them(outcome: str, oldest: int)
         ({"GITHUB_ACTIONS": "true"}, ""),
     ],
 )
-def test_jobs(environment: dict[str, str], job: str) -> None:
+def test_identifies_ci_job_from_environment(environment: dict[str, str], job: str) -> None:
     assert job_of(environment) == job

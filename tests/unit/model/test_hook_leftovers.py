@@ -1,4 +1,4 @@
-"""What becomes of an object that has a hook's name."""
+"""Handle an existing object that has the name of a hook."""
 
 from __future__ import annotations
 
@@ -36,7 +36,9 @@ BEFORE = "before-hook-creation"
         ("Namespace", BEFORE, {}, "", "leave"),
     ],
 )
-def test_treatment(kind: str, policy: str, metadata: dict[str, Any], phase: str, expected: str) -> None:
+def test_existing_hook_object_is_handled_by_owner_and_delete_policy(
+    kind: str, policy: str, metadata: dict[str, Any], phase: str, expected: str
+) -> None:
     annotations = HOOK | {"helm.sh/hook-delete-policy": policy}
     hook = {"apiVersion": "v1", "kind": kind, "metadata": {"name": "h", "annotations": annotations}}
     live = hook | {"metadata": {"name": "h", **metadata}, "status": {"phase": phase}}
@@ -47,7 +49,7 @@ def test_treatment(kind: str, policy: str, metadata: dict[str, Any], phase: str,
         assert treatment_of(live, hook, "app", ["app", "other"]) == expected
 
 
-def test_a_test_never_takes_the_place_of_what_it_tests() -> None:
+def test_test_hook_never_replaces_managed_object() -> None:
     hook = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "h", "annotations": {"helm.sh/hook": "test"}}}
     live = hook | {"metadata": {"name": "h", "labels": {"rendimiento.ai/addon": "app"}}}
     with pytest.raises(HookError, match="is no hook"):

@@ -1,4 +1,4 @@
-"""Which words of the API server say that a field can't be changed, and which only look like it."""
+"""Recognize API server messages about immutable fields."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ INVALID, FORBIDDEN = "FieldValueInvalid", "FieldValueForbidden"
         (FORBIDDEN, "spec", "Forbidden: pod updates may not change fields other than `spec.containers[*].image`"),
         (FORBIDDEN, "spec", "Forbidden: pod updates may not add or remove containers"),
         (FORBIDDEN, "data", "Forbidden: field is immutable when `immutable` is set"),
-        # Older servers (1.35, for one) have words of their own.
+        # Older servers, such as 1.35, use different wording.
         (INVALID, "roleRef", 'Invalid value: rbac.RoleRef{Kind:"Role", Name:"b"}: cannot change roleRef'),
         (INVALID, "spec.size", "Invalid value: 2: size cannot be changed once it is set"),
         (
@@ -45,22 +45,22 @@ INVALID, FORBIDDEN = "FieldValueInvalid", "FieldValueForbidden"
         ("", "spec.template", 'Invalid value: {"Env":[]}: field is immutable'),
     ],
 )
-def test_what_says_that_a_field_cannot_be_changed(reason: str, field: str, message: str) -> None:
+def test_recognizes_immutable_field_messages(reason: str, field: str, message: str) -> None:
     assert is_about_immutability(reason, field, message)
 
 
 @pytest.mark.parametrize(
     ("reason", "field", "message"),
     [
-        # What policies and webhooks say carries no field.
+        # Messages from policies and webhooks have no field.
         ("", "", "ValidatingAdmissionPolicy 'v' with binding 'v' denied request: size is immutable"),
-        # The value says it, not the server.
+        # Only the rejected value contains the word.
         ("FieldValueNotSupported", "spec.strategy", 'Unsupported value: {"Type":"immutable"}: supported values: "a"'),
         (INVALID, "spec.containers[0].name", 'Invalid value: "field is immutable": a lowercase RFC 1123 label must'),
         (INVALID, "spec.a", 'Invalid value: x.Y{A:"field is immutable"}: must be a number'),
         ("FieldValueDuplicate", "spec.a[1]", 'Duplicate value: "immutable"'),
         ("FieldValueRequired", "spec.a", "Required value: immutable objects need it"),
-        # A default that is in the way can be taken away.
+        # A conflicting default can be removed.
         (
             FORBIDDEN,
             "spec.strategy.rollingUpdate",
@@ -71,5 +71,5 @@ def test_what_says_that_a_field_cannot_be_changed(reason: str, field: str, messa
         (FORBIDDEN, "metadata.finalizers", "Forbidden: no new finalizers can be added if the object is being deleted"),
     ],
 )
-def test_what_only_looks_like_it(reason: str, field: str, message: str) -> None:
+def test_ignores_messages_that_only_resemble_immutability_errors(reason: str, field: str, message: str) -> None:
     assert not is_about_immutability(reason, field, message)

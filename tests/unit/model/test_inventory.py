@@ -1,4 +1,4 @@
-"""The inventory: written ahead, kept in a record's status, and what has left the source."""
+"""Maintain the inventory: write-ahead entries, serialization and stale objects."""
 
 from __future__ import annotations
 
@@ -36,23 +36,23 @@ def inventory(**states: EntryState) -> Inventory:
         ({"a": "pending"}, [], {"a": "pending"}),
     ],
 )
-def test_old_and_new_together_before_the_first_change(
+def test_write_ahead_inventory_contains_old_and_new_objects(
     before: dict[str, EntryState], rendered: list[ObjectKey], after: dict[str, EntryState]
 ) -> None:
     known = inventory(**before)
     ahead = known.ahead((key, "v1") for key in rendered)
     assert {key.name: entry.state for key, entry in ahead.entries.items()} == after
     assert known == inventory(**before)
-    # What is remembered of an object outlives that it has to be applied again.
+    # Recorded facts are kept when an object has to be applied again.
     assert all(ahead.entries[key].facts == entry.facts for key, entry in known.entries.items())
 
 
-def test_of_what_is_made_anew_only_the_identity_is_known_ahead() -> None:
+def test_write_ahead_inventory_drops_facts_of_recreated_object() -> None:
     ahead = inventory(a="applied", b="applied").ahead([(A, "v1"), (B, "v1")], {A})
     assert ahead.entries == {A: InventoryEntry(A, "v1", "pending"), B: InventoryEntry(B, "v1", "applied", FACTS)}
 
 
-def test_what_left_the_source_in_order() -> None:
+def test_lists_objects_removed_from_source_in_order() -> None:
     known = inventory(b="applied", a="retained")
     assert [entry.key for entry in known.left_source([])] == [A, B]
     assert [entry.key for entry in known.left_source([A])] == [B]
@@ -75,24 +75,24 @@ def test_what_left_the_source_in_order() -> None:
           "resourceVersion": "7", "generation": 0, "own": "own", "body": "body"}),
     ],
 )  # fmt: skip
-def test_status_there_and_back(entry: InventoryEntry, status: dict[str, Any]) -> None:
+def test_inventory_round_trips_through_status(entry: InventoryEntry, status: dict[str, Any]) -> None:
     kept = Inventory({entry.key: entry})
     assert kept.to_status() == [status]
     assert Inventory.from_status([status]) == kept
 
 
-def test_status_is_in_a_stable_order_and_may_be_absent() -> None:
+def test_inventory_status_is_sorted_and_optional() -> None:
     assert inventory(b="applied", a="applied").to_status() == inventory(a="applied", b="applied").to_status()
     assert Inventory.from_status(None) == Inventory.from_status([]) == Inventory()
 
 
-def test_fields_of_an_older_or_newer_engine_do_no_harm() -> None:
+def test_inventory_tolerates_fields_from_other_versions() -> None:
     read = Inventory.from_status([{"kind": "ConfigMap", "name": "a", "hash": "x", "adoptedFrom": {"y": 1}}])
     (entry,) = read.entries.values()
     assert (entry.state, entry.facts, entry.uid, entry.version) == ("pending", None, "", "")
 
 
-def test_an_entry_says_where_it_is_found() -> None:
+def test_inventory_entry_exposes_api_version_and_uid() -> None:
     assert InventoryEntry(B, "v1", "applied", FACTS).api_version == "apps/v1"
     assert InventoryEntry(A, "v1", "applied").api_version == "v1"
     assert InventoryEntry(B, "v1", "applied", FACTS).uid == "u"

@@ -1,4 +1,4 @@
-"""Which characters nobody sees."""
+"""Detect invisible characters."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.invisible
         ("x\U000e0101", "x\\U000e0101"),
     ],
 )
-def test_what_is_invisible_shows_as_its_code(text: str, shown: str | None) -> None:
+def test_invisible_characters_are_replaced_by_escape_codes(text: str, shown: str | None) -> None:
     assert is_visible(text) is (shown is None)
     assert with_codes(text) == (shown or text)
 
@@ -31,5 +31,5 @@ def test_what_is_invisible_shows_as_its_code(text: str, shown: str | None) -> No
         0xFE00, 0xFE0F, 0xFEFF, 0xFFA0, 0xFFF0, 0x1BCA0, 0x1D159, 0x1D173, 0xE0000, 0xE0041, 0xE0101, 0xE0FFF,
     ],
 )  # fmt: skip
-def test_characters_that_a_font_shows_as_nothing(number: int) -> None:
+def test_characters_without_glyph_are_invisible(number: int) -> None:
     assert not is_visible(f"a{chr(number)}b")

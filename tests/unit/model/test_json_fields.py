@@ -1,4 +1,4 @@
-"""What steps hand to each other survives the way through a file."""
+"""Encode and decode the dataclasses that steps exchange through files."""
 
 from __future__ import annotations
 
@@ -52,11 +52,11 @@ class Outer:
         Bundle("web", "plain", "c", "v", "d", "r", [BundleObject({"a": {"b": None}}, "f.yaml", True)], warnings=["w"]),
     ],
 )  # fmt: skip
-def test_there_and_back(value: Any) -> None:
+def test_dataclasses_round_trip_through_json(value: Any) -> None:
     assert decode(type(value), json.loads(json.dumps(encode(value)))) == value
 
 
-def test_unknown_fields_are_ignored_and_missing_ones_take_their_default() -> None:
+def test_decode_ignores_unknown_fields_and_defaults_missing_ones() -> None:
     assert decode(Outer, {"inner": {"word": "x", "new": 1}, "later": 2}) == Outer(Inner("x"))
 
 
@@ -74,6 +74,6 @@ def test_unknown_fields_are_ignored_and_missing_ones_take_their_default() -> Non
         (Plan, {"name": "web"}),
     ],
 )
-def test_what_does_not_fit_is_an_error_that_readers_know(kind: Any, value: Any) -> None:
+def test_decode_raises_expected_errors_for_malformed_input(kind: Any, value: Any) -> None:
     with pytest.raises((TypeError, ValueError, KeyError)):
         decode(kind, value)

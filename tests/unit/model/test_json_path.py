@@ -1,4 +1,4 @@
-"""Paths as ``kubectl wait`` takes them, as far as they lead to one field."""
+"""Evaluate the single-field subset of JSONPath that ``kubectl wait`` accepts."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ LIVE = {
         ("{.status.phase[?(@.type=='x')]}", []),
     ],
 )
-def test_where_a_path_leads(path: str, values: list[Any]) -> None:
+def test_json_path_selects_values(path: str, values: list[Any]) -> None:
     assert JsonPath.parse(path).values(LIVE) == values
 
 
@@ -82,7 +82,7 @@ def test_where_a_path_leads(path: str, values: list[Any]) -> None:
         ("{.a=b}", "=b is not understood"),
     ],
 )
-def test_what_is_refused(path: str, why: str) -> None:
+def test_rejects_unsupported_json_path(path: str, why: str) -> None:
     with pytest.raises(ValueError) as caught:
         JsonPath.parse(path)
     assert str(caught.value) == why
@@ -91,5 +91,5 @@ def test_what_is_refused(path: str, why: str) -> None:
 @pytest.mark.parametrize(
     ("value", "text"), [("a", "a"), (True, "true"), (False, "false"), (3, "3"), (1.5, "1.5"), ([], None), ({}, None)]
 )
-def test_texts_of_scalars(value: Any, text: str | None) -> None:
+def test_formats_only_scalars_as_strings(value: Any, text: str | None) -> None:
     assert as_text(value) == text

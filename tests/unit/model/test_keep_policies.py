@@ -1,4 +1,4 @@
-"""What is never pruned: protected kinds, keep policies of several tools, objects that a controller owns."""
+"""Protect objects from pruning by kind, keep policy or controller ownership."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ CONFIG = ObjectKey("", "ConfigMap", "web", "a")
         ("", "Secret", False),
     ],
 )
-def test_kinds_are_protected_by_group_and_kind(group: str, kind: str, kept: bool) -> None:
+def test_protected_kinds_are_matched_by_group_and_kind(group: str, kind: str, kept: bool) -> None:
     assert bool(keep_reason(ObjectKey(group, kind, "", "a"), {}, {}, [])) is kept
 
 
@@ -65,7 +65,7 @@ def test_kinds_are_protected_by_group_and_kind(group: str, kind: str, kept: bool
         ({"example.com/keep": "true"}, ""),
     ],
 )  # fmt: skip
-def test_annotations(annotations: dict[str, str], reason: str) -> None:
+def test_keep_annotations_prevent_pruning(annotations: dict[str, str], reason: str) -> None:
     assert keep_reason(CONFIG, {}, annotations, []) == reason
 
 
@@ -77,7 +77,7 @@ def test_annotations(annotations: dict[str, str], reason: str) -> None:
         ({"objectset.rio.cattle.io/prune": "true"}, ""),
     ],
 )
-def test_labels(labels: dict[str, str], reason: str) -> None:
+def test_keep_label_prevents_pruning(labels: dict[str, str], reason: str) -> None:
     assert keep_reason(CONFIG, labels, {}, []) == reason
 
 
@@ -89,7 +89,7 @@ def test_labels(labels: dict[str, str], reason: str) -> None:
         ([{"kind": "Certificate", "name": "c"}], ""),
     ],
 )
-def test_owners(references: list[dict[str, Any]], reason: str) -> None:
+def test_controller_owner_reference_prevents_pruning(references: list[dict[str, Any]], reason: str) -> None:
     assert keep_reason(CONFIG, {}, {}, references) == reason
 
 
@@ -102,7 +102,7 @@ def test_owners(references: list[dict[str, Any]], reason: str) -> None:
         ("odd", False),
     ],
 )
-def test_a_stateful_set_that_takes_its_claims_along_stays(policy: Any, stays: bool) -> None:
+def test_stateful_set_that_would_delete_its_pvcs_is_kept(policy: Any, stays: bool) -> None:
     live = {"spec": {"persistentVolumeClaimRetentionPolicy": policy}}
     assert bool(volume_reason(live)) is stays
     assert may_take_volumes(ObjectKey("apps", "StatefulSet", "web", "a"))

@@ -1,4 +1,4 @@
-"""Which values are looked for in texts, and in which forms they are found."""
+"""Redact known secret values from strings, in every encoding."""
 
 from __future__ import annotations
 
@@ -11,8 +11,10 @@ from urllib.parse import quote
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.model import known_secrets
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.known_secrets import KnownSecrets, Secret
-from tests.unit.model.counted_calls import calls_of
+from tests.support import sampling
+from tests.support.counted_calls import calls_of
 
 PEM = """-----BEGIN PRIVATE KEY-----
 MIIEvQIBADANBgkqhkiG9w0BAQEFAASC
@@ -54,7 +56,7 @@ def encoded(value: str) -> str:
         ("hunter2\n", True),
     ],
 )
-def test_what_counts_as_a_secret(value: str, found: bool) -> None:
+def test_redacts_only_values_distinctive_enough_to_be_secret(value: str, found: bool) -> None:
     secrets = known(value, names=("public-name",))
     text = f"x {value.strip()} y"
     assert (secrets.replaced(text) != text) is found
@@ -72,12 +74,12 @@ def test_what_counts_as_a_secret(value: str, found: bool) -> None:
         ("", True),
     ],
 )
-def test_a_key_can_say_that_its_value_is_none(key: str, found: bool) -> None:
+def test_values_of_user_and_host_keys_are_not_redacted(key: str, found: bool) -> None:
     secrets = KnownSecrets([Secret.of(b"postgres", key)], (), lambda _: "***")
     assert (secrets.replaced("image postgres:16") == "image ***:16") is found
 
 
-def test_a_value_under_two_keys_is_a_secret() -> None:
+def test_value_is_redacted_if_any_of_its_keys_is_secret() -> None:
     both = [Secret.of(b"admin", "username"), Secret.of(b"admin", "password")]
     assert KnownSecrets(both, (), lambda _: "***").replaced("admin") == "***"
 
@@ -85,7 +87,7 @@ def test_a_value_under_two_keys_is_a_secret() -> None:
 @pytest.mark.parametrize(
     ("value", "text", "replaced"),
     [
-        # Short ones are whole words.
+        # Short values match only as whole words.
         ("admin", "user=admin;", "user=<adm>;"),
         ("admin", "administrator sysadmin admin1", "administrator sysadmin admin1"),
         ("admin", "DB_admin_x", "DB_<adm>_x"),
@@ -93,9 +95,9 @@ def test_a_value_under_two_keys_is_a_secret() -> None:
         ("@bcd", "x@bcd", "x<@bc>"),
         ("admin", r"first\nadmin\tx \u003dadmin", r"first\n<adm>\tx \u003d<adm>"),
         ("admin", "pw%3Dadmin%26", "pw%3D<adm>%26"),
-        # Long ones are found anywhere, at each distance from the beginning.
+        # Long values match at any offset.
         *[("twelve-chars", "x" * count + "twelve-charsyy", "x" * count + "<twe>yy") for count in range(7)],
-        # Forms.
+        # Encodings.
         ("hunter2", f"data {encoded('hunter2')}", "data <hun>"),
         ("hunter2", f"data {encoded('hunter2').rstrip('=')}", "data <hun>"),
         ("secret value", f"{encoded('secret value')}", "<sec>"),
@@ -106,7 +108,7 @@ def test_a_value_under_two_keys_is_a_secret() -> None:
         ('line\none "é"', json.dumps('line\none "é"'), '"<lin>"'),
         ('line\none "é"', json.dumps('line\none "é"', ensure_ascii=False), '"<lin>"'),
         ('x "é" & more', json.dumps('x "é" & more', ensure_ascii=False), '"<x ">"'),
-        # Parts.
+        # Parts of a value.
         ("hunter2\n", "is hunter2.", "is <hun>."),
         (PEM, "  MIIEvQIBADANBgkqhkiG9w0BAQEFAASC", "  <MII>"),
         (PEM, "-----BEGIN PRIVATE KEY-----", "-----BEGIN PRIVATE KEY-----"),
@@ -116,34 +118,34 @@ def test_a_value_under_two_keys_is_a_secret() -> None:
         ("[smtp]\nuser = bot\npassword = hunter2\nlevel = debug\n", "bot hunter2 debug", "bot <hun> debug"),
         ("API_KEY='abc-def'\nMODE=debug\n", "abc-def debug", "<abc> debug"),
         ("postgres://app:hunter2@db/x", "hunter2", "<hun>"),
-        # Nothing of values that overlap stays.
+        # A short value does not match inside a longer word.
         ("hunter2", "hunter22", "hunter22"),
     ],
 )  # fmt: skip
-def test_forms_in_which_a_value_is_found(value: str, text: str, replaced: str) -> None:
+def test_redacts_encodings_and_parts_of_secret(value: str, text: str, replaced: str) -> None:
     assert known(value).replaced(text) == replaced
 
 
 @pytest.mark.parametrize("before", ["", "u", "us", "use"])
-def test_a_value_within_a_longer_base64_text_is_found(before: str) -> None:
+def test_redacts_secret_inside_longer_base64_string(before: str) -> None:
     text = known("correct-horse-battery").replaced(encoded(f"{before}:correct-horse-battery:after"))
     left = text.replace("<cor>", "")
     assert "<cor>" in text
     assert len(left) <= len(encoded(f"{before}::after")) + 4
 
 
-def test_binary_values_are_found_as_base64() -> None:
+def test_redacts_binary_secret_as_base64() -> None:
     value = bytes(range(128, 200))
     assert known(value).replaced(f"x {base64.b64encode(value).decode()} y") == "x <\ufffd\ufffd\ufffd> y"
 
 
-def test_nothing_is_left_of_values_that_overlap() -> None:
+def test_redacts_overlapping_secrets_completely() -> None:
     secrets = known("abcdefghijklmnop", "lmnopqrstuvwxyz", "abcdefghijkl")
     assert secrets.replaced("abcdefghijklmnopqrstuvwxyz") == "<abc><lmn>"
     assert secrets.replaced("abcdefghijklmnop abcdefghijklx") == "<abc> <abc>x"
 
 
-def test_keys_of_mappings_keep_short_words() -> None:
+def test_short_secrets_are_not_redacted_in_map_keys() -> None:
     secrets = known("password", "long-enough-to-be-one")
     assert secrets.replaced_key("password") == "password"
     assert secrets.replaced_key("x-long-enough-to-be-one") == "x-<lon>"
@@ -152,7 +154,7 @@ def test_keys_of_mappings_keep_short_words() -> None:
 @pytest.mark.parametrize(
     ("number", "replaced"), [(7391846205, "<739>"), (7391846206, 7391846206), (5432, 5432), (1.5, 1.5)]
 )
-def test_a_number_that_is_a_secret_is_hidden(number: float, replaced: float | str) -> None:
+def test_redacts_number_that_equals_a_secret(number: float, replaced: float | str) -> None:
     assert known("7391846205", "5432").replaced_number(number) == replaced
 
 
@@ -181,28 +183,26 @@ LONG_SECRET = "correct-horse-battery-staple"
          ".a: expected string, got &value.valueUnstructured{Value:<482>}"),
         ("expected map, got &{48213}", "expected map, got &{<482>}"),
         ("expected map, got 48213", "expected map, got <482>"),
-        # Base64 of what is too short to be looked for itself.
+        # Base64 of values that are too short to match directly.
         ("data: NDgyMTM=, NDgyMTM", "data: <482>, <482>"),
         ("data: YWJj. xYWJj", "data: <abc>. xYWJj"),
         ("data: b2s=", "data: b2s="),
         ('secrets "login" not found', 'secrets "login" not found'),
     ],
 )  # fmt: skip
-def test_messages_in_which_values_are_quoted_or_cut(text: str, masked: str) -> None:
+def test_redacts_quoted_and_truncated_secrets_in_messages(text: str, masked: str) -> None:
     secrets = known("abc", "true", LONG_SECRET, "48213", "-7.5", Secret(b"login"), Secret(b"ok"), names=("login", "ok"))
     assert secrets.replaced_in_message(text) == masked
 
 
-def test_no_value_stays_whatever_surrounds_it() -> None:
-    """By chance: values that count, in texts of the same characters."""
-    chance = random.Random(5)
+def test_redacts_random_secrets_in_random_text() -> None:
+    """The secrets and the surrounding text use the same alphabet."""
+    rng = sampling.generator("secrets in text")
     alphabet = string.ascii_letters + string.digits + "-_.:/+=&%\\\"'\n é<"
-    for _ in range(300):
-        values = ["".join(chance.choices(alphabet, k=chance.randint(12, 60))) for _ in range(10)]
+    for _ in range(sampling.count(sample=30, full=300)):
+        values = ["".join(rng.choices(alphabet, k=rng.randint(12, 60))) for _ in range(10)]
         secrets = known(*values)
-        text = "".join(
-            "".join(chance.choices(alphabet, k=chance.randint(0, 9))) + chance.choice(values) for _ in range(20)
-        )
+        text = "".join("".join(rng.choices(alphabet, k=rng.randint(0, 9))) + rng.choice(values) for _ in range(20))
         shown = secrets.replaced(text)
         assert not [value for value in values if value in shown]
 
@@ -216,33 +216,35 @@ def test_no_value_stays_whatever_surrounds_it() -> None:
         ([f"aaaaaaaaaaaaaaaaaaaa{number:04}" for number in range(500)], "a" * 3000),
     ],
 )
-def test_the_work_does_not_grow_with_how_many_values_begin_alike(values: list[str], text: str) -> None:
+def test_redaction_work_does_not_grow_with_shared_prefixes(values: list[str], text: str) -> None:
     few, many = known(*values[:5]), known(*values)
-    # The first search sorts them.
+    # The first search builds the index.
     assert few.replaced(text) == many.replaced(text) == text
     assert calls_of(lambda: many.replaced(text)) < 1.5 * calls_of(lambda: few.replaced(text)) + 50
 
 
-def test_a_value_of_very_many_parts_counts_whole_and_by_its_first_ones() -> None:
-    lines = [f"line {number} of a long table" for number in range(10_000)]
-    texts = [f"text {number} of a long list" for number in range(10_000)]
+def test_secret_with_many_parts_is_redacted_whole_and_by_first_parts(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(known_secrets, "_MOST_PARTS", 200)
+    lines = [f"line {number} of a long table" for number in range(1000)]
+    texts = [f"text {number} of a long list" for number in range(1000)]
     made: set[bytes] = set()
 
-    def stand_in(content: bytes) -> str:
+    def placeholder(content: bytes) -> str:
         made.add(content)
         return "***"
 
-    secrets = KnownSecrets([Secret("\n".join(lines).encode()), Secret(json.dumps(texts).encode())], (), stand_in)
-    assert len(made) < 5000
+    secrets = KnownSecrets([Secret("\n".join(lines).encode()), Secret(json.dumps(texts).encode())], (), placeholder)
+    assert len(made) < 500
     assert secrets.replaced("\n".join(lines)) == "***"
-    assert secrets.replaced(lines[0]) == secrets.replaced(lines[1999]) == secrets.replaced(texts[1999]) == "***"
+    assert secrets.replaced(lines[0]) == secrets.replaced(lines[199]) == secrets.replaced(texts[199]) == "***"
 
 
-def test_many_values_and_long_texts_take_no_time() -> None:
-    chance = random.Random(5)
-    values = [f"{chance.getrandbits(64):016x}" for _ in range(2000)]
-    text = " ".join(f"{chance.getrandbits(40):x}" for _ in range(100_000))
+@pytest.mark.long
+def test_redacts_many_secrets_in_long_text_quickly() -> None:
+    rng = random.Random(5)
+    values = [f"{rng.getrandbits(64):016x}" for _ in range(2000)]
+    text = " ".join(f"{rng.getrandbits(40):x}" for _ in range(100_000))
     start = time.process_time()
     assert known(*values).replaced(f"{text} {values[7]}") == f"{text} <{values[7][:3]}>"
-    # About 0.3 s; one regular expression of all forms takes minutes.
+    # This takes about 0.3 s of CPU time. A single regular expression for all encodings would take minutes.
     assert time.process_time() - start < 10

@@ -1,4 +1,4 @@
-"""Which paths a kustomization names, and which of them lead elsewhere."""
+"""Find the local and remote paths that a kustomization references."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.kustomiza
     references_of_kustomization,
     references_of_plugins,
 )
-from tests.unit.ending import that_ends
+from ansible_collections.rendimiento.addons.plugins.module_utils.model.yaml_documents import LARGEST_COPY
+from tests.support.counted_calls import calls_of
 
 FILE, FOLDER, EITHER, CHART, PLUGIN = Form.FILE, Form.FOLDER, Form.FILE_OR_FOLDER, Form.CHART, Form.PLUGIN
 COMMIT = "0123456789abcdef0123456789abcdef01234567"
@@ -62,11 +63,11 @@ def found(references: list[Reference]) -> list[tuple[str, str, Form]]:
           ("helmCharts[0].additionalValuesFiles[0]", "w.yaml", FILE)]),
     ],
 )  # fmt: skip
-def test_paths_of_a_kustomization(text: str, expected: list[tuple[str, str, Form]]) -> None:
+def test_finds_paths_referenced_by_kustomization(text: str, expected: list[tuple[str, str, Form]]) -> None:
     assert found(references_of_kustomization(text.encode(), "k.yaml")) == expected
 
 
-def test_a_kustomization_of_plugins_may_list_and_nothing_else() -> None:
+def test_plugin_kustomization_may_only_list_resources() -> None:
     content = b"kind: Kustomization\nresources: [a.yaml]\npatches: [{path: p.yaml}]\nnamePrefix: x"
     references = references_of_kustomization(content, "k.yaml", configures=True)
     assert found(references) == [
@@ -94,13 +95,15 @@ def test_a_kustomization_of_plugins_may_list_and_nothing_else() -> None:
         ("Unheard", "path: b", [("Unheard", "Unheard", PLUGIN)]),
     ],
 )  # fmt: skip
-def test_paths_of_built_in_plugins(kind: str, fields: str, expected: list[tuple[str, str, Form]]) -> None:
+def test_finds_paths_referenced_by_builtin_plugins(
+    kind: str, fields: str, expected: list[tuple[str, str, Form]]
+) -> None:
     content = f"apiVersion: builtin\nkind: {kind}\nmetadata: {{name: a}}\n{fields}\n"
     assert found(references_of_plugins(content.encode(), "t.yaml")) == expected
 
 
 @pytest.mark.parametrize("version", ["v1", "example.com/builtin", "Builtin", "/builtin", "builtin/", "''"])
-def test_whatever_else_configures_is_a_plugin(version: str) -> None:
+def test_non_builtin_configuration_is_an_external_plugin(version: str) -> None:
     content = f"kind: LabelTransformer\napiVersion: {version}\n---\nkind: List\nitems: []".encode()
     assert [reference.form for reference in references_of_plugins(content, "t.yaml")] == [PLUGIN, PLUGIN]
 
@@ -135,13 +138,13 @@ def test_whatever_else_configures_is_a_plugin(version: str) -> None:
          "k.yaml: helmChartInflationGenerator: is not supported. Write it as helmCharts."),
     ],
 )  # fmt: skip
-def test_errors(text: str, message: str) -> None:
+def test_invalid_kustomization_error_names_field_and_problem(text: str, message: str) -> None:
     with pytest.raises(AddonError) as caught:
         references_of_kustomization(text.encode(), "k.yaml")
     assert str(caught.value) == message
 
 
-def test_what_is_no_object_configures_nothing() -> None:
+def test_rejects_plugin_configuration_that_is_not_an_object() -> None:
     with pytest.raises(AddonError, match=r"^t.yaml: configures no generator or transformer"):
         references_of_plugins(b"- a", "t.yaml")
 
@@ -173,7 +176,7 @@ def test_what_is_no_object_configures_nothing() -> None:
         ("httpd/base", False, False),
     ],
 )
-def test_what_is_remote(path: str, as_file: bool, as_folder: bool) -> None:
+def test_detects_remote_references(path: str, as_file: bool, as_folder: bool) -> None:
     remote = {form: Reference("f", path, form).remote for form in (FILE, FOLDER, EITHER)}
     assert remote == {FILE: as_file, FOLDER: as_folder, EITHER: as_file or as_folder}
 
@@ -192,16 +195,15 @@ def test_what_is_remote(path: str, as_file: bool, as_folder: bool) -> None:
         ("../base", False),
     ],
 )
-def test_what_may_change_without_a_commit(path: str, moves: bool) -> None:
+def test_detects_unpinned_remote_references(path: str, moves: bool) -> None:
     assert Reference("f", path, EITHER).moves is moves
 
 
-def test_aliases_in_many_texts_are_not_all_followed() -> None:
+def test_alias_expansion_is_limited_for_each_inline_plugin() -> None:
     levels = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
     levels += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 12)]
     text = "{" + ", ".join(levels) + "}"
-    content = json.dumps({"transformers": [f"{text} # {number}" for number in range(3000)]}).encode()
-    with that_ends():
-        references = references_of_kustomization(content, "f")
-    # None of them is an object, so each is a path, which is not there.
-    assert len(references) == 3000
+    content = json.dumps({"transformers": [f"{text} # {number}" for number in range(3)]}).encode()
+    assert calls_of(lambda: references_of_kustomization(content, "f")) < LARGEST_COPY / 2
+    # No entry is an object, so each one is treated as a path.
+    assert len(references_of_kustomization(content, "f")) == 3

@@ -1,4 +1,4 @@
-"""Objects as text for kustomize, and which of them it can take. What it makes of them is in ``test_patches.py``."""
+"""Serialize objects for kustomize and set aside those it cannot process."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def nested(levels: int) -> Any:
         (thing(metadata={"name": "a", "annotations": {"config.kubernetes.io/local-config": "true"}}), None),
     ],
 )  # fmt: skip
-def test_what_kustomize_can_take(manifest: dict[str, Any], reason: str | None) -> None:
+def test_sets_aside_objects_that_kustomize_cannot_process(manifest: dict[str, Any], reason: str | None) -> None:
     parts = sort_out(sources(manifest))
     assert parts.reasons == ({} if reason is None else {Identity.of(manifest): reason})
     assert (parts.fit, parts.held) == (([0], []) if reason is None else ([], [0]))
@@ -67,12 +67,12 @@ def test_what_kustomize_can_take(manifest: dict[str, Any], reason: str | None) -
 @pytest.mark.parametrize(
     "metadata", [{}, "a", [], {"generateName": "a-"}, {"name": 5}, {"name": ""}, {"name": "a", "namespace": 5}]
 )
-def test_what_has_no_identity_is_held_back_without_a_reason(metadata: Any) -> None:
+def test_sets_aside_objects_without_valid_name_silently(metadata: Any) -> None:
     parts = sort_out(sources(thing(metadata=metadata)))
     assert (parts.fit, parts.held, parts.reasons) == ([], [0], {})
 
 
-def test_one_of_two_that_kustomize_takes_for_the_same_is_held_back() -> None:
+def test_sets_aside_objects_that_kustomize_sees_as_duplicates() -> None:
     twice, in_default = thing(), thing(metadata={"name": "a", "namespace": "default"})
     in_another, of_another = thing(metadata={"name": "a", "namespace": "b"}), {**thing(), "apiVersion": "y.io/v1"}
     parts = sort_out(sources(twice, in_another, twice, of_another))
@@ -85,12 +85,12 @@ def test_one_of_two_that_kustomize_takes_for_the_same_is_held_back() -> None:
     ]
 
 
-def test_the_outline_has_what_a_target_looks_at() -> None:
+def test_outline_keeps_only_fields_used_by_patch_targets() -> None:
     metadata = {"name": "a", "namespace": None, "labels": {"a": "b", "c": 1}, "annotations": ["x"], "uid": "u"}
     assert outline(thing(metadata=metadata, spec={})) == thing(metadata={"name": "a", "labels": {"a": "b"}})
 
 
-def test_text_and_back() -> None:
+def test_objects_round_trip_through_kustomize_input() -> None:
     spec = {
         "integers": [2**53, 2**53 - 1, -(2**63), 2**64 - 1],
         "texts": ["0644", "706798e8", "\x85a", "\u2028b", "\ufeffc", "\x7f", "\uffff", "\x00", "a\r\nb ", "😀", "yes"],
@@ -106,7 +106,7 @@ def test_text_and_back() -> None:
     assert manifests_of_kustomize(text) == manifests
 
 
-def test_annotations_that_kustomize_takes_for_its_own_are_carried_under_other_names() -> None:
+def test_internal_kustomize_annotations_are_escaped_and_restored() -> None:
     keys = ["internal.config.kubernetes.io/index", "config.kubernetes.io/path", "rendimiento.ai/carried:x", "app"]
     manifest = thing(metadata={"name": "a", "annotations": dict.fromkeys(keys, "x")})
     text = text_for_kustomize([manifest])
@@ -115,5 +115,5 @@ def test_annotations_that_kustomize_takes_for_its_own_are_carried_under_other_na
     assert manifests_of_kustomize(text) == [manifest]
 
 
-def test_what_a_patch_writes_need_not_be_what_is_carried() -> None:
+def test_malformed_escape_written_by_patch_is_left_unchanged() -> None:
     assert manifests_of_kustomize("a: 'rendimiento.ai/carried:{'") == [{"a": "rendimiento.ai/carried:{"}]

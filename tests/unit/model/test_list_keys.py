@@ -1,4 +1,4 @@
-"""Which items of two lists are the same one."""
+"""Match the items of two lists by their merge keys."""
 
 from __future__ import annotations
 
@@ -47,10 +47,10 @@ SERVICE = [{"port": 53, "name": "a"}, {"port": 53, "protocol": "UDP", "name": "b
             id="without names by port and protocol",
         ),
         pytest.param(
-            of("key", "k", "k"), of("key", "k", "k", effect="x"), [0, 1], id="not told apart: by index"
+            of("key", "k", "k"), of("key", "k", "k", effect="x"), [0, 1], id="duplicate keys: by index"
         ),
         pytest.param(
-            of("key", "k", "k"), of("key", "k"), [None, None], id="not told apart, and not as many: not found"
+            of("key", "k", "k"), of("key", "k"), [None, None], id="duplicate keys and different lengths: not found"
         ),
         pytest.param(
             [{"key": "k", "effect": "NoSchedule"}, {"key": "k", "effect": "NoExecute"}],
@@ -59,23 +59,23 @@ SERVICE = [{"port": 53, "name": "a"}, {"port": 53, "protocol": "UDP", "name": "b
             id="tolerations of one key",
         ),
         pytest.param(
-            of("name", "a", "b"), of("name", "a", "a"), [0, 1], id="has to tell the others apart as well"
+            of("name", "a", "b"), of("name", "a", "a"), [0, 1], id="key must also be unique in the other list"
         ),
         pytest.param([1, 2], [3, 4], [0, 1], id="scalars by index"),
         pytest.param([1], [3, 4], [None], id="scalars that are not as many"),
         pytest.param(of("name", "a"), ["a"], [0], id="of another kind"),
     ],
 )  # fmt: skip
-def test_the_same_item_in_another_list(items: list[Any], others: list[Any], found: list[int | None]) -> None:
+def test_matches_list_items_by_key_or_index(items: list[Any], others: list[Any], found: list[int | None]) -> None:
     assert counterparts(items, others) == found
 
 
-def test_keys_of_three_lists_tell_apart_in_each() -> None:
+def test_merge_key_must_be_unique_in_every_list() -> None:
     assert key_fields(of("name", "a"), of("name", "b"), of("name", "c", "d")) == ("name",)
     assert key_fields(of("name", "a"), of("name", "b"), of("name", "c", "c")) is None
 
 
-def test_an_item_is_shown_with_what_it_has_of_its_key() -> None:
+def test_list_item_title_shows_present_key_fields() -> None:
     assert title_of(("containerPort", "protocol"), {"containerPort": 53, "protocol": "UDP"}) == (
         '[containerPort=53,protocol="UDP"]'
     )

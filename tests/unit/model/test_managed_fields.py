@@ -1,4 +1,4 @@
-"""Who owns which field, by ``managedFields`` as an API server writes them."""
+"""Interpret ``managedFields`` as the API server writes them."""
 
 from __future__ import annotations
 
@@ -72,17 +72,17 @@ def in_containers(**items: Any) -> dict[str, Any]:
         ({}, ("spec",), False),
     ],
 )
-def test_owners(fields: dict[str, Any], path: tuple[str, ...], owned: bool) -> None:
+def test_finds_managers_that_own_field(fields: dict[str, Any], path: tuple[str, ...], owned: bool) -> None:
     manifest = deployment(entry("one", fields), entry("two", {}))
     assert [found.manager for found in owners_of(manifest, path)] == (["one"] if owned else [])
 
 
-def test_an_entry_tells_subresources_apart() -> None:
+def test_managed_fields_entry_includes_subresource() -> None:
     [found] = owners_of(deployment(entry("hpa", {"f:spec": {"f:replicas": {}}}, "scale")), ("spec", "replicas"))
     assert found == Entry("hpa", "Apply", "scale", "apps/v1", {"f:spec": {"f:replicas": {}}})
 
 
-def test_a_union_owns_what_any_of_them_owns() -> None:
+def test_union_contains_fields_of_every_tree() -> None:
     one: dict[str, Any] = {"f:data": {".": {}, "f:a": {}}, "f:spec": {}}
     two: dict[str, Any] = {"f:data": {"f:b": {}}, "f:spec": {"f:x": {}}}
     united = union_of([one, two])
@@ -100,7 +100,7 @@ def test_a_union_owns_what_any_of_them_owns() -> None:
         ({"f:data": {"f:a": {}}}, {"f:data": {"f:a": {}}}, {"data": {"a": "1", "b": "2"}}, []),
     ],
 )
-def test_what_is_lost_with_absorbed_entries(
+def test_removes_fields_owned_only_by_migrated_managers(
     absorbed: dict[str, Any], kept: dict[str, Any], left: dict[str, Any], removed: list[str]
 ) -> None:
     manifest = {"data": {"a": "1", "b": "2"}}
@@ -117,13 +117,13 @@ def test_what_is_lost_with_absorbed_entries(
         ({"f:spec": {".": {}}}, {"spec": {}, "data": {"b": "2"}}),
     ],
 )
-def test_what_becomes_empty_goes_unless_somebody_owns_it(kept: dict[str, Any], left: dict[str, Any]) -> None:
+def test_emptied_map_is_removed_unless_owned(kept: dict[str, Any], left: dict[str, Any]) -> None:
     manifest = {"spec": {"one": {"two": {"three": 3}}}, "data": {"a": "1", "b": "2"}}
     absorbed: dict[str, Any] = {"f:spec": {"f:one": {"f:two": {"f:three": {}}}}, "f:data": {"f:a": {}}}
     assert without(manifest, [absorbed], [kept]) == (left, [".data.a", ".spec.one.two.three"])
 
 
-def test_list_items_go_unless_somebody_owns_a_part_of_them() -> None:
+def test_list_item_is_removed_unless_partly_owned() -> None:
     absorbed = in_containers(
         **{MAIN: {".": {}, "f:name": {}, "f:image": {}}, OTHER: {".": {}, "f:name": {}, "f:image": {}}}
     )
@@ -137,14 +137,14 @@ def test_list_items_go_unless_somebody_owns_a_part_of_them() -> None:
     assert removed == []
 
 
-def test_set_values_go_by_value() -> None:
+def test_set_items_are_removed_by_value() -> None:
     absorbed: dict[str, Any] = {"f:metadata": {"f:finalizers": {".": {}, 'v:"f"': {}}}}
     manifest, removed = without(deployment(), [absorbed], [{"f:metadata": {"f:finalizers": {".": {}}}}])
     assert "finalizers" not in manifest["metadata"], "a list goes with its last item"
     assert removed == ['.metadata.finalizers["f"]']
 
 
-def test_what_the_server_puts_back_is_not_removed() -> None:
+def test_fields_restored_by_server_defaults_are_not_reported_as_removed() -> None:
     tree: dict[str, Any] = {"f:spec": {".": {}, "f:type": {}, "f:limit": {}, "f:color": {}, "f:ports": {}}}
     before = {"spec": {"type": "ClusterIP", "limit": 3, "color": "red", "ports": [1]}}
     after = {"spec": {"type": "ClusterIP", "limit": 10}}
@@ -153,7 +153,7 @@ def test_what_the_server_puts_back_is_not_removed() -> None:
     assert not_restored(removed, [tree], before, after) == [".spec.color", ".spec.limit", ".spec.ports"]
 
 
-def test_what_is_empty_is_not_absorbed_and_stays() -> None:
+def test_empty_fields_are_neither_migrated_nor_removed() -> None:
     manifest = {"spec": {"parts": [], "limits": {}, "other": 1, "items": [{"name": "a", "env": []}]}}
     item: dict[str, Any] = {'k:{"name":"a"}': {".": {}, "f:name": {}, "f:env": {}}}
     absorbed: dict[str, Any] = {"f:spec": {"f:parts": {}, "f:limits": {}, "f:other": {}, "f:items": item}}
@@ -180,11 +180,11 @@ def test_what_is_empty_is_not_absorbed_and_stays() -> None:
         ),
     ],
 )
-def test_what_a_tree_owns_of_a_field(fields: Any, path: tuple[str, ...], tree: Any) -> None:
+def test_returns_ownership_subtree_at_path(fields: Any, path: tuple[str, ...], tree: Any) -> None:
     assert tree_at(fields, deployment(), path) == tree
 
 
-def test_the_keys_of_an_item() -> None:
+def test_finds_key_fields_of_list_item() -> None:
     fields: dict[str, Any] = {'k:{"containerPort":53,"protocol":"UDP"}': {}, 'v:"x"': {}}
     assert item_keys(fields, {"containerPort": 53, "protocol": "UDP"}) == {"containerPort", "protocol"}
     assert item_keys(fields, {"containerPort": 53, "protocol": "TCP"}) == set()
@@ -202,7 +202,7 @@ TREE = {
 }
 
 
-def test_values_where_a_tree_has_leaves() -> None:
+def test_lists_values_of_owned_leaf_fields() -> None:
     containers = ".spec.template.spec.containers"
     assert values_of(TREE, deployment()) == [
         ('.metadata.finalizers["f"]', "f"),
@@ -213,17 +213,17 @@ def test_values_where_a_tree_has_leaves() -> None:
 
 
 @pytest.mark.parametrize("value", [{}, {"spec": None}, {"spec": {"replicas": None}}, {"spec": "text"}])
-def test_no_values_where_there_is_nothing(value: dict[str, Any]) -> None:
+def test_missing_owned_fields_have_no_values(value: dict[str, Any]) -> None:
     assert values_of({"f:spec": {"f:replicas": {}}}, value) == []
 
 
-def test_what_a_value_has_of_a_tree() -> None:
+def test_restricts_ownership_tree_to_existing_fields() -> None:
     found = within(TREE, deployment())
     assert members_of(TREE) - members_of(found) == {("f:spec", "f:gone"), ("f:metadata", "f:finalizers", 'v:"g"')}
     assert within({"f:spec": {"f:gone": {"f:a": {}}}}, deployment()) == {}
 
 
-def test_entries_of_removed_versions_get_another_one() -> None:
+def test_rewrites_managed_fields_of_removed_api_versions() -> None:
     def versions(manifest: dict[str, Any]) -> list[str]:
         return [each["apiVersion"] for each in manifest["metadata"]["managedFields"]]
 

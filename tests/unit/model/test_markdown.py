@@ -1,4 +1,4 @@
-"""Texts of others stay texts in Markdown: judged by a reader of Markdown, not by how they look."""
+"""Escape untrusted strings for Markdown, as verified by a Markdown parser."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ HOSTILE = [
 ]  # fmt: skip
 
 
-@pytest.mark.parametrize("text", HOSTILE)
 @pytest.mark.parametrize("around", ["{}", "before {} behind", "- {}", "### {}", "**bold** {}, and {}"])
-def test_inline_code_is_just_the_text(text: str, around: str) -> None:
-    tokens = READER.parse(around.replace("{}", code(text)))
-    inline = [child for token in tokens for child in token.children or []]
-    shown = [child.content for child in inline if child.type == "code_inline"]
-    assert shown == [text.strip()] * around.count("{}")
-    assert {child.type for child in inline} <= {"text", "code_inline", "strong_open", "strong_close"}
+def test_inline_code_contains_only_literal_text(around: str) -> None:
+    for text in HOSTILE:
+        tokens = READER.parse(around.replace("{}", code(text)))
+        inline = [child for token in tokens for child in token.children or []]
+        shown = [child.content for child in inline if child.type == "code_inline"]
+        assert shown == [text.strip()] * around.count("{}")
+        assert {child.type for child in inline} <= {"text", "code_inline", "strong_open", "strong_close"}
 
 
 @pytest.mark.parametrize(
@@ -41,12 +41,12 @@ def test_inline_code_is_just_the_text(text: str, around: str) -> None:
         ("x" * 30, f"`{'x' * 19}…`"),
     ],
 )
-def test_inline_code_is_one_line_with_an_end(text: str, shown: str) -> None:
+def test_inline_code_is_one_truncated_line(text: str, shown: str) -> None:
     assert code(text, 20) == shown
 
 
 @pytest.mark.parametrize("text", [*HOSTILE, "a|b", "\\|", "\\\\|", "a | b | c"])
-def test_a_cell_is_one_cell(text: str) -> None:
+def test_table_cell_content_cannot_add_cells(text: str) -> None:
     rows = ["| a | b |", "|---|---|", f"| {cell(text, 100)} | second |"]
     tokens = READER.parse("\n".join(rows))
     cells = [tokens[index + 1] for index, token in enumerate(tokens) if token.type == "td_open"]
@@ -56,7 +56,7 @@ def test_a_cell_is_one_cell(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", [*HOSTILE, "```\n</details>\n@all", "~~~\n", "`````", "a\n\n\nb"])
-def test_a_fence_holds_everything(text: str) -> None:
+def test_content_cannot_escape_code_fence(text: str) -> None:
     lines = [f" {line}" for line in text.split("\n")]
     tokens = READER.parse(f"before\n\n{fenced(lines, 'diff')}\n\n</details>\n\nbehind")
     fences = [token for token in tokens if token.type == "fence"]
@@ -65,6 +65,6 @@ def test_a_fence_holds_everything(text: str) -> None:
     assert others == ["before", "</details>\n", "behind"]
 
 
-def test_lines_of_a_fence_have_an_end_and_do_nothing_to_a_terminal() -> None:
+def test_fenced_lines_are_truncated_and_free_of_control_characters() -> None:
     text = fenced(["+\x1b[2J\u202e\ta", "+" + "x" * 3000], "diff")
     assert text == f"```diff\n+\ufffd[2J\ufffd\ta\n+{'x' * 999}… 2001 more characters\n```"

@@ -1,11 +1,10 @@
-"""No secret value comes through, and equality stays visible."""
+"""Replace secret values with placeholders that still show whether values are equal."""
 
 from __future__ import annotations
 
 import base64
 import gzip
 import json
-import random
 import string
 import textwrap
 from typing import Any
@@ -18,6 +17,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.masking i
     Mask,
     Placeholders,
 )
+from tests.support import sampling
 
 PLACEHOLDERS = Placeholders(b"key of the cluster")
 MASK = Mask(PLACEHOLDERS)
@@ -37,7 +37,7 @@ def config_map(**data: Any) -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "c", "namespace": "shop"}, "data": data}
 
 
-def test_placeholders_are_keyed_and_stable() -> None:
+def test_secret_placeholders_are_keyed_and_stable() -> None:
     assert PLACEHOLDERS.of("a") == Placeholders(b"key of the cluster").of(b"a") == "<secret 02eeec78>"
     assert PLACEHOLDERS.of("a") != PLACEHOLDERS.of("b")
     assert PLACEHOLDERS.of("a") != Placeholders(b"another").of("a")
@@ -55,12 +55,12 @@ def test_placeholders_are_keyed_and_stable() -> None:
             {"apiVersion": "v1", "kind": "List", "items": [secret(data={"a": encoded("one-value")}), "x"]},
             {"apiVersion": "v1", "kind": "List", "items": [secret(data={"a": ONE}), "x"]},
         ),
-        # What a server lists does not say what it is.
+        # Items of a list response have no kind.
         (
             {"apiVersion": "v1", "kind": "SecretList", "items": [{"data": {"a": encoded("b")}}, "x"]},
             {"apiVersion": "v1", "kind": "SecretList", "items": [{"data": {"a": PLACEHOLDERS.of("b")}}, "x"]},
         ),
-        # Within something else.
+        # A Secret embedded in another object.
         (
             {"apiVersion": "x.io/v1", "kind": "A", "spec": {"objects": [{"object": secret(stringData={"a": "b"})}]}},
             {
@@ -91,7 +91,7 @@ def test_placeholders_are_keyed_and_stable() -> None:
         ({}, {}),
     ],
 )
-def test_objects(manifest: dict[str, Any], masked: dict[str, Any]) -> None:
+def test_masks_secret_data_without_modifying_input(manifest: dict[str, Any], masked: dict[str, Any]) -> None:
     original = json.dumps(manifest)
     assert MASK.object(manifest) == masked
     assert json.dumps(manifest) == original
@@ -107,15 +107,17 @@ def test_objects(manifest: dict[str, Any], masked: dict[str, Any]) -> None:
         ("unknown.io/packed", base64.b64encode(gzip.compress(b"one-value", mtime=0)).decode()),
     ],
 )
-def test_b21_copies_of_a_secret_in_its_annotations_are_hidden(annotation: str, text: str) -> None:
+@pytest.mark.case("B21")
+def test_masks_copies_of_secret_in_its_annotations(annotation: str, text: str) -> None:
     manifest = secret(metadata={"name": "s", "annotations": {annotation: text, "note": "rotated by hand"}})
     annotations = MASK.object(manifest)["metadata"]["annotations"]
     assert annotations.pop("note") == "rotated by hand"
     assert annotations in ({}, {annotation: PLACEHOLDERS.of(text)})
 
 
-def test_b21_a_preview_shows_that_values_differ_and_no_value() -> None:
-    """A Secret of client-side apply meets a source with ``stringData``."""
+@pytest.mark.case("B21")
+def test_secret_diff_shows_changes_but_no_values() -> None:
+    """The live Secret was created by client-side apply from ``stringData``."""
     live = secret(data={"a": encoded("one"), "b": encoded("two")})
     live["metadata"]["annotations"] = {LAST_APPLIED: json.dumps(secret(stringData={"a": "one", "b": "two"}))}
     source = secret(data={"a": encoded("one"), "b": encoded("three"), "c": encoded("four")})
@@ -154,16 +156,16 @@ RULES = [
             {"kind": "List", "items": [config_map(token="one-value"), "x", config_map(token="two-value")]},
             {"kind": "List", "items": [config_map(token=ONE), "x", config_map(token=TWO)]},
         ),
-        # A Secret is hidden already, by its content.
+        # Secret data is already masked, and is not masked twice.
         (secret(data={"token": encoded("one-value")}), secret(data={"token": ONE})),
     ],
 )
-def test_fields_that_the_definition_names(manifest: dict[str, Any], masked: dict[str, Any]) -> None:
+def test_masks_fields_named_in_definition(manifest: dict[str, Any], masked: dict[str, Any]) -> None:
     secrets = FieldRule.of({"kind": "Secret", "pointers": ["/data/token"]})
     assert Mask(PLACEHOLDERS, [*RULES, secrets]).object(manifest) == masked
 
 
-def test_known_values_are_hidden_wherever_they_stand() -> None:
+def test_masks_known_secret_values_in_other_objects_and_text() -> None:
     mask = Mask(PLACEHOLDERS, RULES).with_secrets_of(
         [secret(data={"a": encoded("one-value"), "pin": encoded("7391846205")}), config_map(token="two-value")]
     )
@@ -191,7 +193,7 @@ def test_known_values_are_hidden_wherever_they_stand() -> None:
 
 
 @pytest.mark.parametrize("line_break", ["\n", "\r\n"])
-def test_base64_of_several_lines_is_what_the_server_reads_in_it(line_break: str) -> None:
+def test_masks_multiline_base64_by_its_decoded_value(line_break: str) -> None:
     value = "a certificate authority that needs several lines of base64"
     lines = textwrap.wrap(encoded(value), 30)
     wrapped = line_break.join(lines) + line_break
@@ -199,13 +201,13 @@ def test_base64_of_several_lines_is_what_the_server_reads_in_it(line_break: str)
     assert MASK.object(manifest) == secret(data={"a": PLACEHOLDERS.of(value)})
     mask = MASK.with_secrets_of([manifest])
     assert mask.text(f"x {value} y {encoded(value)}") == f"x {PLACEHOLDERS.of(value)} y {PLACEHOLDERS.of(value)}"
-    # Somewhere else it may stand in the same lines.
+    # Another object may contain the same wrapped lines.
     shown = str(mask.object(config_map(a=f"  {lines[0]}\n  {lines[1]}\n")))
     assert not [line for line in lines[:2] if line in shown]
     assert MASK.object(secret(data={"a": "YWJj ZGVm"})) == secret(data={"a": PLACEHOLDERS.of("YWJj ZGVm")})
 
 
-def test_short_values_are_hidden_in_messages() -> None:
+def test_masks_short_values_in_error_messages() -> None:
     rules = [FieldRule.of({"kind": "ConfigMap", "pointers": ["/data/port"]})]
     mask = Mask(PLACEHOLDERS, rules).with_secrets_of([config_map(port=48213), secret(stringData={"pin": "4821"})])
     port, pin = PLACEHOLDERS.of("48213"), PLACEHOLDERS.of("4821")
@@ -215,7 +217,7 @@ def test_short_values_are_hidden_in_messages() -> None:
     assert mask.text(f"can't decode {encoded('4821')}, line 48213") == f"can't decode {pin}, line 48213"
 
 
-def test_names_of_objects_are_no_secrets() -> None:
+def test_object_names_are_not_masked() -> None:
     manifests = [
         secret(stringData={"a": "database", "b": "shop", "c": "Secret"}),
         {"kind": "A", "metadata": {"name": "database"}},
@@ -226,12 +228,12 @@ def test_names_of_objects_are_no_secrets() -> None:
     assert mask.object(manifests[0])["kind"] == "Secret"
 
 
-def test_masks_add_up() -> None:
+def test_mask_accumulates_secrets() -> None:
     mask = MASK.with_secrets_of([secret(stringData={"a": "one-value"})])
     assert mask.with_secrets_of([secret(stringData={"a": "two-value"})]).text("one-value two-value") == f"{ONE} {TWO}"
 
 
-def test_secrets_in_keys_and_paths_are_hidden() -> None:
+def test_masks_secrets_in_keys_and_patch_paths() -> None:
     mask = MASK.with_secrets_of([secret(stringData={"a": "one-long-secret-value"})])
     before = config_map(**{"x.one-long-secret-value": "a"})
     change = difference(before, config_map(**{"x.one-long-secret-value": "b"}), mask)
@@ -240,21 +242,21 @@ def test_secrets_in_keys_and_paths_are_hidden() -> None:
     assert f"-  x.{hidden}: a\n" in change.unified("x")
 
 
-def test_no_secret_is_seen_in_whatever_is_shown() -> None:
-    """By chance: objects that hold values of Secrets in many forms and places."""
-    chance = random.Random(11)
+def test_diffs_of_random_objects_contain_no_secret() -> None:
+    """The objects contain Secret values in several encodings and positions."""
+    rng = sampling.generator("masked diffs")
     alphabet = string.ascii_letters + string.digits + "+/-_!?&<%\"'\\ "
 
     def password() -> str:
-        return "Q" + "".join(chance.choices(alphabet, k=chance.randint(4, 30))).strip() + "7x"
+        return "Q" + "".join(rng.choices(alphabet, k=rng.randint(4, 30))).strip() + "7x"
 
     def written(value: str) -> Any:
-        form = chance.choice(
+        form = rng.choice(
             [value, encoded(value), json.dumps({"k": value}), f"a\nuser={value}\n", f"http://u:{value}@h/"]
         )
-        return chance.choice([form, [form], {"value": form}, {"deep": [{"er": form}]}])
+        return rng.choice([form, [form], {"value": form}, {"deep": [{"er": form}]}])
 
-    for _ in range(150):
+    for _ in range(sampling.count(sample=25, full=150)):
         values = [password() for _ in range(6)]
         holder = secret(data={f"k{at}": encoded(value) for at, value in enumerate(values)})
         mask = MASK.with_secrets_of([holder])

@@ -1,4 +1,4 @@
-"""Identity of objects: group, kind, namespace and name, never the version."""
+"""Identify objects by group, kind, namespace and name."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects i
         ("apps/", ("apps", "")),
     ],
 )
-def test_api_versions(text: str, parts: tuple[str, str]) -> None:
+def test_splits_and_joins_api_version(text: str, parts: tuple[str, str]) -> None:
     assert split_api_version(text) == parts
     if parts[1]:
         assert join_api_version(*parts) == text
@@ -39,13 +39,15 @@ def test_api_versions(text: str, parts: tuple[str, str]) -> None:
          ("", "Pod", "", "a"), "Pod a"),
     ],
 )  # fmt: skip
-def test_keys(manifest: dict[str, Any], key: tuple[str, str, str, str], text: str) -> None:
+def test_object_key_is_built_from_manifest_and_round_trips(
+    manifest: dict[str, Any], key: tuple[str, str, str, str], text: str
+) -> None:
     made = key_of(manifest)
     assert (made, str(made), made.group_kind) == (ObjectKey(*key), text, key[:2])
     assert ObjectKey.from_json(made.to_json()) == made
 
 
-def test_versions_of_a_kind_are_one_object_and_groups_are_not() -> None:
+def test_object_key_ignores_version_but_not_group() -> None:
     def key(api_version: str) -> ObjectKey:
         return key_of({"apiVersion": api_version, "kind": "Ingress", "metadata": {"name": "a", "namespace": "w"}})
 

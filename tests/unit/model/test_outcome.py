@@ -1,4 +1,4 @@
-"""What an add-on's share of a run says of itself."""
+"""Summarize the outcome of one add-on."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ FACTS = AppliedFacts("u", "1", None, "", "")
         (Outcome("web", pruned=[ObjectResult(KEY)]), True),
     ],
 )
-def test_changed_means_written_or_deleted(outcome: Outcome, changed: bool) -> None:
+def test_outcome_is_changed_only_by_apply_or_prune(outcome: Outcome, changed: bool) -> None:
     assert outcome.changed is changed
 
 
-def test_counts_by_action() -> None:
+def test_outcome_counts_applied_objects_by_action() -> None:
     outcome = Outcome(
         "web", applied=[AppliedObject(KEY, "v1", action, FACTS) for action in ("create", "adopt", "create")]
     )

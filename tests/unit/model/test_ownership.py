@@ -1,4 +1,4 @@
-"""Hashes that prove an object unchanged: what moves them and what does not."""
+"""Compute the hashes that prove an object is unchanged."""
 
 from __future__ import annotations
 
@@ -65,11 +65,11 @@ Change = Callable[[dict[str, Any]], Any]
         ([{"manager": "other", "operation": "Apply"}, OURS], OURS),
     ],
 )
-def test_our_entry(entries: Any, found: Any) -> None:
+def test_finds_own_apply_entry_in_managed_fields(entries: Any, found: Any) -> None:
     assert own_entry({"managedFields": entries}) == found
 
 
-# Change, whether the ownership hash moves, whether the fingerprint does.
+# Name, change, whether the ownership hash changes, whether the fingerprint changes.
 CHANGES: list[tuple[str, Change, bool, bool]] = [
     ("nothing", lambda o: None, False, False),
     ("status", lambda o: o.update(status={"x": 2}), False, False),
@@ -96,28 +96,28 @@ CHANGES: list[tuple[str, Change, bool, bool]] = [
 
 
 @pytest.mark.parametrize(("change", "own", "print_"), [row[1:] for row in CHANGES], ids=[row[0] for row in CHANGES])
-def test_what_moves_the_hashes(change: Change, own: bool, print_: bool) -> None:
+def test_ownership_hash_and_fingerprint_change_only_for_relevant_edits(change: Change, own: bool, print_: bool) -> None:
     after = copy.deepcopy(LIVE)
     change(after)
     moved = ownership_hash(KEY, after["metadata"]) != ownership_hash(KEY, LIVE["metadata"])
     assert (moved, fingerprint(KEY, after) != fingerprint(KEY, LIVE)) == (own, print_)
 
 
-def test_without_an_entry_there_is_no_hash_and_nothing_crashes() -> None:
+def test_ownership_hash_is_empty_without_own_entry() -> None:
     assert ownership_hash(KEY, {}) == ""
     bare = {"manager": "rendimiento-addons", "operation": "Apply"}
     assert ownership_hash(KEY, {"managedFields": [bare]}) not in ("", ownership_hash(KEY, LIVE["metadata"]))
     assert fingerprint(KEY, {"metadata": {"name": "a"}}) != fingerprint(KEY, {"metadata": {"name": "b"}})
 
 
-def test_hashes_leave_their_objects_alone() -> None:
+def test_hashing_does_not_modify_object() -> None:
     before = copy.deepcopy(LIVE)
     fingerprint(KEY, LIVE)
     ownership_hash(KEY, LIVE["metadata"])
     assert before == LIVE
 
 
-def test_facts_come_from_the_reply_and_the_body() -> None:
+def test_applied_facts_come_from_response_and_desired_object() -> None:
     body = {"kind": "ConfigMap"}
     assert facts_of(KEY, LIVE, body, "c/1") == AppliedFacts(
         "u", "7", 2, ownership_hash(KEY, LIVE["metadata"]), body_hash(KEY, body), "c/1"
@@ -125,7 +125,7 @@ def test_facts_come_from_the_reply_and_the_body() -> None:
     assert body_hash(KEY, body) != body_hash(b"other", body)
 
 
-def test_rules_that_a_controller_gathers_do_not_count() -> None:
+def test_fingerprint_ignores_aggregated_rbac_rules() -> None:
     def role(rules: list[Any], *managers: str, **fields: Any) -> dict[str, Any]:
         entries = [{"manager": manager, "operation": "Apply", "fieldsV1": {}} for manager in ("ours", *managers)]
         return {"kind": "ClusterRole", "metadata": {"name": "a", "managedFields": entries}, "rules": rules, **fields}
@@ -133,5 +133,5 @@ def test_rules_that_a_controller_gathers_do_not_count() -> None:
     gathering = {"aggregationRule": {"clusterRoleSelectors": [{"matchLabels": {"a": "b"}}]}}
     before = fingerprint(KEY, role([], **gathering))
     assert fingerprint(KEY, role([{"verbs": ["get"]}], "clusterrole-aggregation-controller", **gathering)) == before
-    assert fingerprint(KEY, role([], "somebody", **gathering)) != before
+    assert fingerprint(KEY, role([], "other", **gathering)) != before
     assert fingerprint(KEY, role([])) != fingerprint(KEY, role([{"verbs": ["get"]}]))

@@ -1,4 +1,4 @@
-"""What a plan and its items say of themselves."""
+"""Derive the state of a plan from its items."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def item(action: Action = "unchanged", verdict: Verdict = "verified", **fields: 
 
 @pytest.mark.parametrize("action", get_args(Action))
 @pytest.mark.parametrize("verdict", get_args(Verdict))
-def test_unknown_and_blocked_never_pass(action: Action, verdict: Verdict) -> None:
+def test_unknown_and_blocked_items_are_never_settled(action: Action, verdict: Verdict) -> None:
     made = item(action, verdict)
     settled = action == "keep" or (action != "blocked" and verdict != "unknown")
     assert made.settled is settled
@@ -47,23 +47,23 @@ def test_unknown_and_blocked_never_pass(action: Action, verdict: Verdict) -> Non
         (item("prune", owner="web"), False, False),
         (item("keep", owner="web"), False, False),
         (item("blocked", owner=""), False, True),
-        # The namespace of createNamespace: made by somebody else, made by this add-on before, to be made.
+        # The createNamespace namespace: created by another tool, created by this add-on, not yet created.
         (item("unchanged", generated=True, owner=""), False, True),
         (item("unchanged", generated=True, owner="web", facts=FACTS), True, False),
         (item("create", generated=True), True, False),
     ],
 )
-def test_what_is_managed_and_what_is_foreign(made: PlanItem, managed: bool, foreign: bool) -> None:
+def test_classifies_plan_items_as_managed_or_foreign(made: PlanItem, managed: bool, foreign: bool) -> None:
     assert (made.managed, made.foreign) == (managed, foreign)
 
 
-def test_counts_leave_out_what_does_not_occur() -> None:
+def test_plan_counts_omit_unused_actions() -> None:
     items = [item("create"), item("create"), item("unchanged", "proven"), item("blocked", "unknown")]
     assert count_actions(items) == {"create": 2, "unchanged": 1, "blocked": 1, "unknown": 1}
     assert Plan("web", "", "", True).counts() == {}
 
 
-def test_headers_and_diffs() -> None:
+def test_plan_item_diff_has_header_with_action_and_verdict() -> None:
     made = item("update", "simulated", before="a: 1\n", after="a: 2\n")
     assert made.header == "ConfigMap web/a (update, simulated)"
     assert made.unified() == (
@@ -74,13 +74,13 @@ def test_headers_and_diffs() -> None:
     assert item("adopt").unified() == ""
 
 
-def test_items_by_action() -> None:
+def test_filters_plan_items_by_action() -> None:
     plan = Plan("web", "", "", True, [item("create"), item("prune"), item("unchanged")])
     assert [made.action for made in plan.with_action("prune", "create")] == ["create", "prune"]
     assert [made.action for made in plan.changes] == ["create", "prune"]
 
 
-def test_what_is_left_out_refuses_nothing_and_is_told() -> None:
+def test_skipped_items_are_reported_and_do_not_block_plan() -> None:
     fixed = item("blocked", reason="can't be changed in place", immutable=["data"])
     needy = item("blocked", reason="needs a", held_by="ConfigMap web/a")
     wrong = item("blocked", reason="is wrong")
@@ -88,5 +88,5 @@ def test_what_is_left_out_refuses_nothing_and_is_told() -> None:
     assert plan.refusing == [wrong]
     assert plan.left_out_reason == "ConfigMap web/a: can't be changed in place (and 1 more left out)"
     assert Plan("web", "", "", True, [wrong]).left_out_reason == ""
-    # What was settled otherwise since is not left out: it needs no opt-in any more, or another one.
+    # An item whose action has changed since is no longer skipped.
     assert not item("replace", immutable=["data"]).left_out

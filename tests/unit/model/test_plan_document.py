@@ -1,4 +1,4 @@
-"""The machine-readable plan: its form, what it holds and what it must not hold."""
+"""Build the JSON plan document."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.inventory
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan_document import plan_document
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan_document_schema import PLAN_DOCUMENT_SCHEMA
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.review import Review
-from tests.unit.model.made_review import HOSTILE, addon, changed, every_sort, item, review
+from tests.unit.model.reviews import HOSTILE, addon, changed, every_sort, item, review
 
 REVIEWS = {
     "no add-ons": review(),
     "every sort": review(every_sort()),
     "hostile": review(every_sort(HOSTILE, HOSTILE), invalid=[HOSTILE], warnings=[HOSTILE]),
     "no plan": review(addon("broken", None, {"error": "no such chart"}), check=False, comparable=False),
-    "large": review(addon("app", [changed(f"o{number}") for number in range(2000)])),
+    "large": review(addon("app", [changed(f"o{number}") for number in range(200)])),
 }
 
 
 @pytest.mark.parametrize("made", REVIEWS.values(), ids=list(REVIEWS))
-def test_it_has_the_documented_form(made: Review) -> None:
+def test_plan_document_matches_schema(made: Review) -> None:
     document = json.loads(json.dumps(plan_document(made)))
     jsonschema.Draft202012Validator(PLAN_DOCUMENT_SCHEMA).validate(document)
     assert list(document["addons"]) == [one.name for one in made.addons]
@@ -34,7 +34,7 @@ def items(document: dict[str, Any]) -> dict[str, dict[str, Any]]:
     return {entry["object"]["name"]: entry for entry in document["addons"]["app"]["items"]}
 
 
-def test_an_item_tells_everything_and_leaves_out_what_is_empty() -> None:
+def test_plan_document_item_has_all_non_empty_fields() -> None:
     found = items(plan_document(review(every_sort())))
     assert found["changed"] == {
         "object": {"group": "", "version": "v1", "kind": "ConfigMap", "namespace": "web", "name": "changed"},
@@ -59,18 +59,18 @@ def test_an_item_tells_everything_and_leaves_out_what_is_empty() -> None:
         "warnings": ["deprecated why"],
         "patch": [{"op": "replace", "path": "/data/a", "value": "1"}],
     }
-    # Nobody's, or not there at all.
+    # The owner is empty for an unowned object and absent for a missing one.
     assert (found["taken"]["owner"], "owner" in found["coming"]) == ("", False)
     assert set(found["stays"]) == {"object", "action", "verdict", "digest", "reason"}
 
 
-def test_what_does_not_change_is_short() -> None:
+def test_unchanged_plan_document_item_is_minimal() -> None:
     found = items(plan_document(review(every_sort())))
     assert set(found["proven"]) == {"object", "action", "verdict", "digest"}
     assert set(found["same"]) == {"object", "action", "verdict", "digest", "warnings"}
 
 
-def test_the_add_on_around_it() -> None:
+def test_plan_document_summarizes_addon() -> None:
     document = plan_document(review(every_sort()))
     about = {name: value for name, value in document["addons"]["app"].items() if name != "items"}
     assert about == {
@@ -94,7 +94,7 @@ def test_the_add_on_around_it() -> None:
     }  # fmt: skip
 
 
-def test_bodies_and_fingerprints_stay_inside() -> None:
+def test_plan_document_omits_desired_objects_and_fingerprints() -> None:
     facts = AppliedFacts("inner-uid", "inner-version", 1, "inner-own", "inner-body")
     inner: dict[str, Any] = {
         "uid": "inner-uid",

@@ -1,6 +1,6 @@
-"""The published JSON Schema of the plan is the one that the code uses, and the page about it names every field.
+"""Keep the published plan schema and its reference page in sync with the code.
 
-To write the file anew, in the checkout's folder (one line):
+To regenerate the file, run this in the repository root (one line):
 
 PYTHONPATH=collections .venv/bin/python -c "import json; from
 ansible_collections.rendimiento.addons.plugins.module_utils.model.plan_document_schema import PLAN_DOCUMENT_SCHEMA;
@@ -24,21 +24,21 @@ SCHEMA_FILE = ROOT / "docs/plan.schema.json"
 PAGE = ROOT / "docs/preview.md"
 
 
-def test_published_schema_is_the_one_in_use() -> None:
+def test_published_plan_schema_matches_code() -> None:
     assert json.loads(SCHEMA_FILE.read_text()) == PLAN_DOCUMENT_SCHEMA
 
 
-def test_published_schema_is_a_valid_schema() -> None:
+def test_published_plan_schema_is_valid_json_schema() -> None:
     jsonschema.Draft202012Validator.check_schema(json.loads(SCHEMA_FILE.read_text()))
 
 
-def test_page_names_every_field_action_and_verdict() -> None:
+def test_preview_page_lists_every_field_action_and_verdict() -> None:
     named = set(re.findall(r"`(\w+)`", PAGE.read_text()))
     assert set(_fields(PLAN_DOCUMENT_SCHEMA)) - {"op", "path", "from", "value"} <= named
     assert {*get_args(Action), *get_args(Verdict)} <= named
 
 
-def test_example_of_the_page_has_the_form() -> None:
+def test_preview_page_examples_match_plan_schema() -> None:
     examples = re.findall(r"^```json\n(.*?)^```", PAGE.read_text(), re.MULTILINE | re.DOTALL)
     assert examples
     for example in examples:

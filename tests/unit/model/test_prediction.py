@@ -1,4 +1,4 @@
-"""What an apply that can't be dry-run is expected to do."""
+"""Predict the result of an apply without values that the server generates."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.predictio
         ({"spec": {"map": {"a": 1}}}, {"spec": {"map": "text"}}, {"spec": {"map": "text"}}),
     ],
 )
-def test_the_body_lies_over_the_live_object(
+def test_prediction_overlays_desired_object_on_live_object(
     live: dict[str, Any], body: dict[str, Any], predicted: dict[str, Any]
 ) -> None:
     before = repr((live, body))
@@ -56,7 +56,7 @@ def service(**spec: Any) -> dict[str, Any]:
             {"ports": [{"port": 80, "protocol": "TCP"}, {"port": 53, "protocol": "UDP", "nodePort": 30053}]},
             None,
             {"ports": [{"port": 80, "protocol": "TCP"}, {"port": 53, "protocol": "UDP", "nodePort": 30053}]},
-            id="a node port that is made up and one that is stated",
+            id="one allocated and one specified node port",
         ),
         pytest.param(
             {"ports": [{"port": 80, "nodePort": 31000}, {"port": 81, "nodePort": 32769}]},
@@ -112,7 +112,7 @@ def service(**spec: Any) -> dict[str, Any]:
         ),
     ],
 )
-def test_what_the_server_makes_up_for_a_service(
+def test_omits_server_allocated_service_addresses_and_ports(
     predicted: dict[str, Any], body: dict[str, Any], live: dict[str, Any] | None, shown: dict[str, Any]
 ) -> None:
     there = None if live is None else service(**live)
@@ -183,11 +183,14 @@ PLAIN_POD = made("Pod", {"containers": [{"name": "c"}]})
         ),
     ],
 )
-def test_two_dry_runs_of_a_new_object_show_the_same(
+def test_two_dry_runs_of_new_object_give_same_prediction(
     one: dict[str, Any], other: dict[str, Any], body: dict[str, Any], shown: dict[str, Any]
 ) -> None:
-    """What differed between dry-run creates of Kubernetes 1.37. Nothing did, but uids and times, for CronJob, PVC, CSR,
-    Secret with the token of a ServiceAccount, ReplicationController, the kinds of apps/v1 and 25 other kinds."""
+    """Covers every field that differed between dry-run creates on Kubernetes 1.37.
+
+    Only UIDs and timestamps differed for CronJob, PVC, CSR, service account token Secret, ReplicationController,
+    the apps/v1 kinds and 25 other kinds.
+    """
     assert without_invented(one, body, None) == without_invented(other, body, None) == shown
 
 
@@ -208,7 +211,7 @@ def test_two_dry_runs_of_a_new_object_show_the_same(
         ),
     ],
 )
-def test_what_is_stated_or_there_is_shown(
+def test_prediction_keeps_specified_and_existing_values(
     predicted: dict[str, Any], body: dict[str, Any], live: dict[str, Any] | None
 ) -> None:
     assert without_invented(predicted, body, live) == predicted

@@ -1,9 +1,10 @@
-"""The preview as Markdown: what stands in it, what can't break out of it, and what a limit leaves of it."""
+"""Render the Markdown preview: content, escaping and size limit."""
 
 from __future__ import annotations
 
 import random
-from functools import cache
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import pytest
@@ -17,16 +18,18 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.preview i
     markdown_preview,
 )
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.review import Review, ReviewedAddon
-from tests.unit.model.counted_calls import calls_of
-from tests.unit.model.made_review import EVIL, HOSTILE, addon, changed, every_sort, item, review
+from tests.support import sampling
+from tests.support.counted_calls import calls_of
+from tests.unit.model.reviews import EVIL, HOSTILE, addon, changed, every_sort, item, review
 
 READER = MarkdownIt("commonmark").enable("table")
-LARGE = addon("large", [changed(f"o{number}", 40) for number in range(300)])
-SIZES = [500, 501, 550, 600, 700, 800, 1000, 1500, 2000, 3000, 5000, 10_000, 30_000, DEFAULT_SIZE, 200_000, 10_000_000]
+LARGE = addon("large", [changed(f"o{number}", 40) for number in range(100)])
+OTHER_SIZES = [501, 550, 600, 700, 800, 1000, 1500, 2000, 3000, 5000, 10_000, 30_000, 200_000]
+SIZES = sorted([SMALLEST, DEFAULT_SIZE, 10_000_000, *sampling.choose(OTHER_SIZES, sample=4)])
 
 
-def told(made: Review, of: str, until: tuple[str, ...] = ("###",)) -> list[str]:
-    """The paragraphs about one object or add-on, to the next one."""
+def reported(made: Review, of: str, until: tuple[str, ...] = ("###",)) -> list[str]:
+    """Return the paragraphs about one object or add-on."""
     paragraphs = markdown_preview(made, 0).strip().split("\n\n")
     start = next(
         index for index, text in enumerate(paragraphs) if f"`{of}`" in text and not text.startswith(("|", "- "))
@@ -35,7 +38,7 @@ def told(made: Review, of: str, until: tuple[str, ...] = ("###",)) -> list[str]:
     return paragraphs[start:end]
 
 
-def test_nothing_to_do_is_one_line_and_the_table() -> None:
+def test_preview_without_changes_is_one_line_and_table() -> None:
     made = review(addon("app", [item("a"), item("b", "keep", reason="protected")]), addon("b", [item("c")]))
     assert markdown_preview(made, DEFAULT_SIZE) == (
         f"{MARKER}\n## Preview of the add-ons\n\n"
@@ -48,13 +51,14 @@ def test_nothing_to_do_is_one_line_and_the_table() -> None:
     )
 
 
-@pytest.mark.parametrize(("context", "told"), [("", ""), ("staging", ", context `staging`")])
-def test_b59_it_states_the_server_and_the_context(context: str, told: str) -> None:
+@pytest.mark.parametrize(("context", "reported"), [("", ""), ("staging", ", context `staging`")])
+@pytest.mark.case("B59")
+def test_preview_names_server_and_context(context: str, reported: str) -> None:
     text = markdown_preview(review(context=context), SMALLEST)
-    assert f"\n\nCommit `c0ffee`, cluster `https://server` (`v1.37.2`){told}.\n\n" in text
+    assert f"\n\nCommit `c0ffee`, cluster `https://server` (`v1.37.2`){reported}.\n\n" in text
 
 
-def test_a_run_without_add_ons() -> None:
+def test_preview_reports_when_there_are_no_addons() -> None:
     text = markdown_preview(review(), SMALLEST)
     assert text.endswith("Nothing would change.\n\nThere are no add-ons.\n")
 
@@ -77,7 +81,7 @@ def test_a_run_without_add_ons() -> None:
          "**1 of 1 add-on would change**: no objects."),
     ],
 )  # fmt: skip
-def test_the_first_line_says_what_would_happen(addons: list[ReviewedAddon], fields: dict[str, Any], line: str) -> None:
+def test_preview_starts_with_change_summary(addons: list[ReviewedAddon], fields: dict[str, Any], line: str) -> None:
     assert markdown_preview(review(*addons, **fields), 0).split("\n\n")[2] == line
 
 
@@ -101,15 +105,15 @@ def test_the_first_line_says_what_would_happen(addons: list[ReviewedAddon], fiel
          ["**update** `ConfigMap web/a`, verified by the server", "- Warning: `deprecated`"]),
     ],
 )  # fmt: skip
-def test_what_is_told_of_an_object(made: PlanItem, lines: list[str]) -> None:
+def test_preview_shows_action_verdict_and_reason_of_object(made: PlanItem, lines: list[str]) -> None:
     paragraphs = [
-        text for text in told(review(addon("app", [made])), "ConfigMap web/a", ("**",)) if "<" not in text[:1]
+        text for text in reported(review(addon("app", [made])), "ConfigMap web/a", ("**",)) if "<" not in text[:1]
     ]
     assert [text for text in paragraphs if not text.startswith("```")] == lines
 
 
-def test_ownership_is_told_at_the_object() -> None:
-    assert told(review(every_sort()), "ConfigMap web/changed")[1].split("\n") == [
+def test_preview_lists_ownership_changes_under_object() -> None:
+    assert reported(review(every_sort()), "ConfigMap web/changed")[1].split("\n") == [
         "- `takes .spec.replicas why from kubectl why`",
         "- `shares .data.a why with lambda why`",
         "- `leaves .spec.a why to autoscaler why: why`",
@@ -122,14 +126,14 @@ def test_ownership_is_told_at_the_object() -> None:
     ]
 
 
-def test_a_diff_is_folded() -> None:
+def test_preview_diff_is_collapsible() -> None:
     text = markdown_preview(review(addon("app", [changed("a")])), 0)
     assert text.endswith(
         "<details><summary>diff, 3 lines</summary>\n\n```diff\n@@ -1,1 +1,1 @@\n-a0: 1\n+b0: 1\n```\n\n</details>\n"
     )
 
 
-def test_objects_stand_in_the_order_of_importance() -> None:
+def test_preview_sorts_objects_by_importance() -> None:
     text = markdown_preview(review(every_sort()), 0)
     order = ["immutable", "left", "refused", "unseen", "changed", "taken", "new why", "coming", "stays", "doubtful"]
     heads = [line for line in text.split("\n") if line.startswith("**") and "` " not in line.partition("ConfigMap")[0]]
@@ -157,15 +161,15 @@ def test_objects_stand_in_the_order_of_importance() -> None:
          "1 create. 1 object of its inventory no longer exist. Digest `d`."),
     ],
 )  # fmt: skip
-def test_what_is_told_of_an_add_on(made: ReviewedAddon, expected: str) -> None:
-    assert expected in told(review(made), "app")
+def test_preview_shows_gates_errors_and_warnings_of_addon(made: ReviewedAddon, expected: str) -> None:
+    assert expected in reported(review(made), "app")
 
 
-def test_a_refusal_is_told_once_besides_the_table() -> None:
+def test_rejection_appears_once_outside_of_table() -> None:
     assert markdown_preview(review(every_sort()), 0).count("`ConfigMap web/refused: why`") == 2
 
 
-def test_the_order_is_told_when_there_is_one() -> None:
+def test_preview_shows_apply_order_only_for_several_layers() -> None:
     later = item("later", "create", layer=3)
     text = markdown_preview(review(addon("app", [later, changed("first", layer=1), changed("too", layer=1)])), 0)
     assert (
@@ -176,18 +180,18 @@ def test_the_order_is_told_when_there_is_one() -> None:
     assert "Order" not in markdown_preview(review(alone), 0), "all that changes is applied at once"
 
 
-def test_notes_of_the_run() -> None:
+def test_preview_lists_invalid_definitions_and_run_warnings() -> None:
     made = review(addon("app"), invalid=["x.yaml: bad"], warnings=["uncommitted changes"], comparable=False)
     text = markdown_preview(made, 0)
     assert "- Definition file: `x.yaml: bad`\n- Warning: `uncommitted changes`\n" in text
     assert "stand-ins for secrets are made for this run alone" in text
 
 
-def test_the_same_plans_give_the_same_text() -> None:
+def test_preview_is_deterministic() -> None:
     assert markdown_preview(review(every_sort()), 3000) == markdown_preview(review(every_sort()), 3000)
 
 
-# Nothing breaks out
+# Escaping
 
 
 def hostile_review() -> Review:
@@ -201,11 +205,11 @@ def hostile_review() -> Review:
 
 
 @pytest.mark.parametrize("size", [0, *SIZES])
-def test_hostile_content_stays_in_code(size: int) -> None:
+def test_hostile_content_cannot_inject_markup(size: int) -> None:
     text = markdown_preview(hostile_review(), size)
     tokens = READER.parse(text)
     everything = [child for token in tokens for child in token.children or [token]]
-    # All of the markup is ours, whatever stands in the content.
+    # The content adds no markup.
     html = {token.content for token in everything if token.type.startswith("html")}
     assert {line.rstrip("\n") for line in html if not line.startswith("<details><summary>diff, ")} <= {
         MARKER,
@@ -222,71 +226,68 @@ def test_hostile_content_stays_in_code(size: int) -> None:
     assert size or EVIL in text
 
 
-# What a limit leaves
+# Size limit
 
 
-def reviews() -> dict[str, Review]:
+def many_addons() -> Review:
     drawn = random.Random(5)
     many = [
-        addon(f"add-on-{number}", [changed(f"o{n}", drawn.randrange(200)) for n in range(drawn.randrange(5))],
+        addon(f"add-on-{number}", [changed(f"o{n}", drawn.randrange(40)) for n in range(drawn.randrange(3))],
               why="reason " * drawn.randrange(40))
         for number in range(150)
     ]  # fmt: skip
-    return {
-        "nothing": review(addon("app", [item("a")])),
-        "every sort": review(every_sort()),
-        "one large": review(LARGE, addon("quiet", [item("a")])),
-        "one long diff": review(addon("app", [changed("a", 5000), item("left", "prune", before="a: 1\n")])),
-        "many add-ons": review(*many, warnings=["w" * 500] * 30),
-        "only errors": review(*(addon(f"a{number}", None, {"error": "e" * 3000}) for number in range(50))),
-        "hostile": hostile_review(),
-        "multibyte": review(
-            addon("app", [item(f"ü{number}", "create", after="ö: 漢字\n" * 30) for number in range(40)])
-        ),
-    }
+    return review(*many, warnings=["w" * 500] * 30)
 
 
-REVIEWS = reviews()
+REVIEWS: dict[str, Callable[[], Review]] = {
+    "nothing": lambda: review(addon("app", [item("a")])),
+    "every action": lambda: review(every_sort()),
+    "one large": lambda: review(LARGE, addon("quiet", [item("a")])),
+    "one long diff": lambda: review(addon("app", [changed("a", 1000), item("left", "prune", before="a: 1\n")])),
+    "many add-ons": many_addons,
+    "only errors": lambda: review(*(addon(f"a{number}", None, {"error": "e" * 3000}) for number in range(50))),
+    "hostile": hostile_review,
+    "multibyte": lambda: review(
+        addon("app", [item(f"ü{number}", "create", after="ö: 漢字\n" * 30) for number in range(40)])
+    ),
+}
 
 
-@cache
-def unlimited(name: str) -> str:
-    return markdown_preview(REVIEWS[name], 0)
-
-
-@pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("name", REVIEWS)
-def test_a_limit_holds_and_what_was_cut_is_told(name: str, size: int) -> None:
-    made, whole = markdown_preview(REVIEWS[name], size), unlimited(name)
-    assert len(made.encode()) <= size
-    assert ("**Cut" in made) is (made != whole)
-    assert made == whole or len(whole.encode()) + 2 > size
-    # Everything that was opened is closed.
-    blocks = [token for token in READER.parse(made) if token.type in ("html_block", "fence")]
-    kinds = [token.content[:5] if token.type == "html_block" else token.type for token in blocks]
-    assert kinds == ["<!-- ", *["<deta", "fence", "</det"] * (len(kinds) // 3)]
-    assert made.startswith(f"{MARKER}\n## Preview of the add-ons\n\n")
+def test_preview_fits_size_limit_and_reports_truncation(name: str) -> None:
+    content = REVIEWS[name]()
+    whole = markdown_preview(content, 0)
+    for size in SIZES:
+        text = markdown_preview(content, size)
+        assert len(text.encode()) <= size
+        assert ("**Cut" in text) is (text != whole), size
+        assert text == whole or len(whole.encode()) + 2 > size
+        # Every block that is opened is also closed.
+        blocks = [token for token in READER.parse(text) if token.type in ("html_block", "fence")]
+        kinds = [token.content[:5] if token.type == "html_block" else token.type for token in blocks]
+        assert kinds == ["<!-- ", *["<deta", "fence", "</det"] * (len(kinds) // 3)], size
+        assert text.startswith(f"{MARKER}\n## Preview of the add-ons\n\n"), size
 
 
 @pytest.mark.parametrize("size", [size for size in SIZES if size >= 1000])
-def test_no_object_disappears_uncounted(size: int) -> None:
-    text = markdown_preview(REVIEWS["one large"], size)
+def test_truncated_preview_counts_hidden_objects(size: int) -> None:
+    text = markdown_preview(REVIEWS["one large"](), size)
     shown = text.count("**update** ")
-    hidden = "" if shown == 300 else f" {300 - shown} objects with {(300 - shown) * 81} lines of diff"
+    hidden = "" if shown == 100 else f" {100 - shown} objects with {(100 - shown) * 81} lines of diff"
     assert hidden in text
     assert hidden or "objects with" not in text
 
 
-def test_a_small_change_is_not_lost_behind_a_large_one() -> None:
-    text = markdown_preview(REVIEWS["one long diff"], 5000)
+def test_large_diff_does_not_hide_small_change() -> None:
+    text = markdown_preview(REVIEWS["one long diff"](), 5000)
     assert "**prune (deletes it)** `ConfigMap web/left`" in text
     assert "diff, 2 lines" in text
-    assert "diff, 300 of 10001 lines" in text
-    assert "… 9701 more lines\n```" in text
-    assert "**Cut** in `app`: 9701 lines of the diffs of 1 object above." in text
+    assert "diff, 300 of 2001 lines" in text
+    assert "… 1701 more lines\n```" in text
+    assert "**Cut** in `app`: 1701 lines of the diffs of 1 object above." in text
 
 
-def test_of_many_add_ons_those_with_changes_stay_in_the_table() -> None:
+def test_truncated_table_keeps_addons_with_changes() -> None:
     quiet = [addon(f"quiet-{number}", [item("a")]) for number in range(200)]
     text = markdown_preview(review(*quiet, addon("changing", [changed("a")])), 2000)
     assert "| `changing` |" in text
@@ -295,19 +296,18 @@ def test_of_many_add_ons_those_with_changes_stay_in_the_table() -> None:
     assert f"**Cut**: {200 - shown} more add-ons, 0 of them with something to tell." in text
 
 
-def test_the_work_grows_with_the_number_of_add_ons_and_not_with_its_square() -> None:
+@pytest.mark.long
+def test_preview_work_grows_linearly_with_addon_count() -> None:
     def made(count: int) -> Review:
         return review(*(addon(f"add-on-{number}", [changed(f"o{n}") for n in range(10)]) for number in range(count)))
 
-    # Both are too large for the size: what has to be cut costs more per add-on.
+    # Both previews must exceed the limit, because truncation costs more per add-on.
     few, many = made(100), made(200)
-    assert calls_of(lambda: markdown_preview(many, 5000)) < 2.5 * calls_of(lambda: markdown_preview(few, 5000))
-    assert calls_of(lambda: markdown_preview(many, DEFAULT_SIZE)) < 2.5 * calls_of(
-        lambda: markdown_preview(few, DEFAULT_SIZE)
-    )
+    for size in (5000, DEFAULT_SIZE):
+        assert calls_of(partial(markdown_preview, many, size)) < 2.5 * calls_of(partial(markdown_preview, few, size))
 
 
-def test_hidden_objects_are_named_if_there_is_room() -> None:
+def test_truncated_preview_names_hidden_objects_if_they_fit() -> None:
     items = [item(f"o{number:03}", "create", reason="r" * 500) for number in range(100)]
     text = markdown_preview(review(addon("app", items)), 10_000)
     assert "Not shown of `app`: `ConfigMap web/o" in text

@@ -1,4 +1,4 @@
-"""What an object lacks by the ``ready`` entries of a definition."""
+"""Evaluate the ``ready`` rules of a definition."""
 
 from __future__ import annotations
 
@@ -49,11 +49,11 @@ PORT = {"jsonPath": "{.status.port}", "value": "80"}
         ({"wait": False}, None, ""),
     ],
 )  # fmt: skip
-def test_what_an_object_lacks(entry: dict[str, Any], status: Any, lacks: str) -> None:
+def test_ready_rule_explains_why_object_is_not_ready(entry: dict[str, Any], status: Any, lacks: str) -> None:
     assert lacking(entry, status, generation=2) == lacks
 
 
-def test_which_objects_a_rule_is_about() -> None:
+def test_ready_rules_match_by_kind_and_optional_group() -> None:
     anywhere = ReadyRule.of({"kind": "X", "wait": False})
     core = ReadyRule.of({"kind": "X", "group": "", "condition": "Up"})
     grouped = ReadyRule.of({"kind": "X", "group": "x.io", "condition": "Up"})

@@ -1,4 +1,4 @@
-"""What of a plan matters most, and how warnings and ownership are put into a few lines."""
+"""Rank plan items and summarize their warnings and ownership changes."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.review im
     told_items,
     warning_lines,
 )
-from tests.unit.model.made_review import addon, changed, every_sort, item
+from tests.unit.model.reviews import addon, changed, every_sort, item
 
 TAKES = [Takeover("kubectl", ".spec.replicas")]
 
@@ -28,7 +28,7 @@ def names(items: list[PlanItem]) -> str:
     return " ".join(one.key.name for one in items)
 
 
-def test_the_order_of_importance() -> None:
+def test_ranks_destructive_and_blocked_items_first() -> None:
     items = [
         item("stays", "keep"),
         item("new", "create"),
@@ -47,13 +47,13 @@ def test_the_order_of_importance() -> None:
 @pytest.mark.parametrize(
     ("most", "chosen"), [(0, ""), (1, "left"), (2, "new-1 left"), (3, "new-1 new-2 left"), (9, "new-1 new-2 left")]
 )
-def test_those_that_matter_most_stay_in_their_order(most: int, chosen: str) -> None:
+def test_most_important_items_keep_their_original_order(most: int, chosen: str) -> None:
     assert (
         names(most_important([item("new-1", "create"), item("new-2", "create"), item("left", "prune")], most)) == chosen
     )
 
 
-def test_what_is_pending() -> None:
+def test_pending_items_exclude_kept_and_unchanged_objects() -> None:
     plan = every_sort().plan
     assert plan is not None
     assert names(pending_items(plan)) == "new why coming changed taken immutable left refused unseen"
@@ -61,9 +61,13 @@ def test_what_is_pending() -> None:
     assert pending_items(addon("app", both).plan or plan) == both
 
 
-def test_an_object_is_told_of_for_what_is_left_but_not_for_what_a_chart_makes_up() -> None:
-    made_up, ignored = YieldedField(".data.a", "", MADE_UP), YieldedField(".data.b", "", "ignored")
-    items = [item("a", yields=[made_up]), item("b", yields=[made_up, ignored]), item("c", "update", yields=[made_up])]
+def test_ignored_fields_are_reported_but_generated_fields_are_not() -> None:
+    generated, ignored = YieldedField(".data.a", "", MADE_UP), YieldedField(".data.b", "", "ignored")
+    items = [
+        item("a", yields=[generated]),
+        item("b", yields=[generated, ignored]),
+        item("c", "update", yields=[generated]),
+    ]
     plan = addon("web", items).plan
     assert plan is not None
     assert names(told_items(plan)) == "b c"
@@ -82,15 +86,15 @@ def test_an_object_is_told_of_for_what_is_left_but_not_for_what_a_chart_makes_up
         ([item("a", warnings=["two\nlines\x1b[2J"])], ["ConfigMap web/a: two lines\ufffd[2J"]),
     ],
 )  # fmt: skip
-def test_warnings_are_told_once(items: list[PlanItem], lines: list[str]) -> None:
+def test_repeated_warnings_are_reported_once(items: list[PlanItem], lines: list[str]) -> None:
     assert warning_lines(items, 2) == lines
 
 
-def test_ownership_in_words() -> None:
+def test_ownership_changes_are_summarized_in_lines() -> None:
     made = changed(
         "a",
         takes_over=TAKES * 3,
-        yields=[YieldedField(".spec.replicas", "hpa", "autoscaled"), YieldedField(".x", "", "nobody sets it")],
+        yields=[YieldedField(".spec.replicas", "hpa", "autoscaled"), YieldedField(".x", "", "it is not set")],
         absorbs=["helm", "kubectl\n"],
         removes=[".metadata.annotations.x"],
     )
@@ -99,7 +103,7 @@ def test_ownership_in_words() -> None:
         "takes .spec.replicas from kubectl",
         "… 1 more",
         "leaves .spec.replicas to hpa: autoscaled",
-        "leaves .x as it is: nobody sets it",
+        "leaves .x as it is: it is not set",
         "absorbs the fields of helm",
         "absorbs the fields of kubectl",
         "removes .metadata.annotations.x",
@@ -107,11 +111,11 @@ def test_ownership_in_words() -> None:
     assert ownership_lines(changed("a"), 2) == []
 
 
-def test_what_was_cut_is_counted() -> None:
+def test_truncated_list_counts_omitted_lines() -> None:
     assert (bounded(["a", "b"], 2), bounded(["a", "b", "c"], 2)) == (["a", "b"], ["a", "b", "… 1 more"])
 
 
-def test_an_add_on_without_a_plan_is_pending_by_its_outcome() -> None:
+def test_addon_without_plan_is_pending_if_outcome_is() -> None:
     assert [addon("x", None, {"pending": True}).pending, addon("x", None).pending] == [True, False]
-    # A pause hides no change from a reviewer.
+    # Pausing an add-on does not hide its changes from the reviewer.
     assert addon("x", [item("a", "create")], {"pending": False}).pending is True

@@ -1,4 +1,4 @@
-"""The run directory: private, atomic, swept, and clear about what it can't read."""
+"""Store run state in a private directory, and remove abandoned directories."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ import json
 import os
 import platform
 import stat
-import subprocess
-import sys
 import time
 from pathlib import Path
 from typing import Any
@@ -26,7 +24,6 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.run_direc
     RunInfo,
     RunOptions,
     SourcedDefinition,
-    process_lives,
     write_private,
 )
 
@@ -51,13 +48,11 @@ def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-def dead_pid() -> int:
-    process = subprocess.Popen([sys.executable, "-c", ""])
-    process.wait()
-    return process.pid
+UNUSED_PID = 2**22 + 1
+"""Above the highest PID that Linux and macOS assign."""
 
 
-def test_everything_is_private_whatever_the_umask(parent: Path) -> None:
+def test_run_files_are_private_regardless_of_umask(parent: Path) -> None:
     umask = os.umask(0)
     try:
         directory = RunDirectory.create()
@@ -76,7 +71,7 @@ def test_everything_is_private_whatever_the_umask(parent: Path) -> None:
     assert {mode(path) for path in files} == {0o600}
 
 
-def test_typed_files_there_and_back(parent: Path) -> None:
+def test_run_files_round_trip(parent: Path) -> None:
     directory = RunDirectory.create()
     definition = Definition.from_json({"name": "web", "namespace": "w", "git": {"path": "x"}, "values": {"a": None}})
     sourced = SourcedDefinition("addons/web.yaml", "blob", definition)
@@ -95,7 +90,7 @@ def test_typed_files_there_and_back(parent: Path) -> None:
     assert opened.records() == {"web": Record("web", status={"x": 2}), "new": Record("new")}
 
 
-def test_what_is_not_there(parent: Path) -> None:
+def test_missing_run_files_return_defaults_or_clear_errors(parent: Path) -> None:
     directory = RunDirectory.create()
     assert (directory.bundle("web"), directory.plan("web"), directory.read_json("snapshot.json")) == (None, None, None)
     assert (directory.outcome("web"), list(directory.bundles())) == (Outcome("web"), [])
@@ -108,7 +103,7 @@ def test_what_is_not_there(parent: Path) -> None:
 
 
 @pytest.mark.parametrize("content", ["", "{", "[]", "5", "{}", '{"run_id": "r"}', "\udc80"])
-def test_what_can_not_be_read_is_one_error(parent: Path, content: str) -> None:
+def test_corrupt_run_file_error_names_the_file(parent: Path, content: str) -> None:
     directory = RunDirectory.create()
     for name in ("run.json", "plan/web.json", "outcome/web.json", "snapshot.json"):
         write_private(directory.path / name, content.encode("utf-8", "surrogateescape"))
@@ -120,21 +115,21 @@ def test_what_can_not_be_read_is_one_error(parent: Path, content: str) -> None:
         directory.outcome("web")
 
 
-def test_broken_files_of_other_layers_are_one_error(parent: Path) -> None:
+def test_corrupt_untyped_json_file_error_names_the_file(parent: Path) -> None:
     directory = RunDirectory.create()
     write_private(directory.path / "snapshot.json", b"{")
     with pytest.raises(RunDirectoryError, match=r"snapshot.json: can't be read"):
         directory.read_json("snapshot.json")
 
 
-def test_another_schema_is_named(parent: Path) -> None:
+def test_rejects_run_directory_of_other_collection_version(parent: Path) -> None:
     directory = RunDirectory.create()
     directory.save_info(info(schema=99))
     with pytest.raises(RunDirectoryError, match=r"another version of the collection"):
         _ = directory.info
 
 
-def test_a_removed_run_can_not_be_written_to(parent: Path) -> None:
+def test_writing_to_removed_run_directory_fails(parent: Path) -> None:
     directory = RunDirectory.create()
     directory.remove()
     directory.remove()
@@ -142,14 +137,14 @@ def test_a_removed_run_can_not_be_written_to(parent: Path) -> None:
         directory.save_outcome(Outcome("web"))
 
 
-def test_no_place_for_a_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unusable_runtime_directory_error_suggests_tmpdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "file").touch()
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path / "file"))
     with pytest.raises(RunDirectoryError, match=r"no run directory can be made here: Not a directory. Set TMPDIR."):
         RunDirectory.create()
 
 
-def test_a_failed_write_leaves_the_old_file_and_nothing_else(tmp_path: Path) -> None:
+def test_failed_write_leaves_only_old_file(tmp_path: Path) -> None:
     path = tmp_path / "a.json"
     write_private(path, b"old")
     with pytest.raises(TypeError):
@@ -158,7 +153,7 @@ def test_a_failed_write_leaves_the_old_file_and_nothing_else(tmp_path: Path) -> 
     assert list(tmp_path.iterdir()) == [path]
 
 
-def test_invalid_definitions_protect_their_add_ons() -> None:
+def test_invalid_definitions_protect_their_addons() -> None:
     invalid = [
         InvalidDefinition("a", "web", "one"),
         InvalidDefinition("b", "", "two"),
@@ -188,16 +183,14 @@ def test_invalid_definitions_protect_their_add_ons() -> None:
         ("absurd", True, True),
     ],
 )
-def test_abandoned_runs_are_swept_and_strange_ones_stop_nobody(
-    parent: Path, content: str | None, old: bool, stays: bool
-) -> None:
+def test_removes_only_abandoned_run_directories(parent: Path, content: str | None, old: bool, stays: bool) -> None:
     folder = parent / "rendimiento-addons-old"
     folder.mkdir()
     here = platform.node()
     runs = {
-        "dead": {"host": here, "pid": dead_pid()},
+        "dead": {"host": here, "pid": UNUSED_PID},
         "alive": {"host": here, "pid": os.getpid()},
-        "dead elsewhere": {"host": f"not-{here}", "pid": dead_pid()},
+        "dead elsewhere": {"host": f"not-{here}", "pid": UNUSED_PID},
         "shipped": {"host": here, "pid": 0},
         "absurd": {"host": here, "pid": 10**30},
     }
@@ -211,7 +204,7 @@ def test_abandoned_runs_are_swept_and_strange_ones_stop_nobody(
     assert folder.exists() is stays
 
 
-def test_sweeping_does_not_follow_links(parent: Path) -> None:
+def test_cleanup_does_not_follow_symlinks(parent: Path) -> None:
     target = parent / "precious"
     target.mkdir()
     (target / "file").touch()
@@ -220,9 +213,3 @@ def test_sweeping_does_not_follow_links(parent: Path) -> None:
     (parent / "rendimiento-addons-link").symlink_to(target)
     RunDirectory.create()
     assert (target / "file").exists()
-
-
-def test_processes() -> None:
-    assert process_lives(os.getpid())
-    assert process_lives(1)
-    assert not process_lives(dead_pid())

@@ -1,4 +1,4 @@
-"""Patterns of others: found wanting where that is certain, and never for long."""
+"""Match untrusted regular expressions in bounded time, and report only certain mismatches."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ QUANTITY = (
         (QUANTITY, "10GB", True),
     ],
 )
-def test_what_certainly_does_not_match(pattern: str, text: str, expected: bool) -> None:
+def test_reports_definite_pattern_mismatch(pattern: str, text: str, expected: bool) -> None:
     assert mismatches(pattern, text) is expected
 
 
@@ -57,7 +57,7 @@ def test_what_certainly_does_not_match(pattern: str, text: str, expected: bool) 
         ("a{1,4294967296}", "b"),
     ],
 )
-def test_what_is_not_tried_is_no_mismatch(pattern: str, text: str) -> None:
+def test_unsupported_or_expensive_pattern_is_not_a_mismatch(pattern: str, text: str) -> None:
     assert not mismatches(pattern, text)
 
 
@@ -76,7 +76,7 @@ def test_what_is_not_tried_is_no_mismatch(pattern: str, text: str) -> None:
         (QUANTITY, "1" * 400 + "x"),
     ],
 )
-def test_evil_patterns_take_no_time(pattern: str, text: str) -> None:
+def test_catastrophic_backtracking_patterns_finish_quickly(pattern: str, text: str) -> None:
     start = time.thread_time()
     mismatches(pattern, text)
     assert time.thread_time() - start < 0.5

@@ -1,4 +1,4 @@
-"""What a value of any type is as a mapping or a list."""
+"""Coerce arbitrary values to maps and lists."""
 
 from __future__ import annotations
 
@@ -22,13 +22,15 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.shapes im
         pytest.param(0, {}, [], [], id="a number"),
     ],
 )
-def test_shapes(value: Any, mapping: dict[str, Any], items: list[Any], mappings: list[dict[str, Any]]) -> None:
+def test_values_of_wrong_type_become_empty_map_or_list(
+    value: Any, mapping: dict[str, Any], items: list[Any], mappings: list[dict[str, Any]]
+) -> None:
     assert mapping_of(value) == mapping
     assert list_of(value) == items
     assert mappings_of(value) == mappings
 
 
-def test_what_is_of_the_shape_is_not_copied() -> None:
+def test_values_of_right_type_are_not_copied() -> None:
     mapping: dict[str, Any] = {}
     items = [mapping]
     assert mapping_of(mapping) is mapping

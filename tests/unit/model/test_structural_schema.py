@@ -1,5 +1,7 @@
-"""Objects against the schema of their kind. What is refused here was refused by a real server (1.37), and the reverse,
-but for formats, which are not looked at."""
+"""Validate objects against structural schemas.
+
+The expected results match a Kubernetes 1.37 API server, except that formats are not checked.
+"""
 
 from __future__ import annotations
 
@@ -179,7 +181,7 @@ SCHEMA = of(mapping(spec=SPEC))
         ({"zzz": 1, "name": 1}, ["name: expected text, got integer", "zzz: unknown field"]),
     ],
 )  # fmt: skip
-def test_faults(spec: dict[str, Any], faults: list[str]) -> None:
+def test_reports_schema_violations_without_values(spec: dict[str, Any], faults: list[str]) -> None:
     found = SCHEMA.faults(thing(spec))
     assert sorted(found) == [f"spec.{fault}" for fault in faults]
     assert "s3cret" not in str(found).lower()
@@ -197,28 +199,29 @@ def test_faults(spec: dict[str, Any], faults: list[str]) -> None:
         ({"metadata": {"finalizers": ["a", "a"]}}, ["metadata.finalizers[1]: stands in the list twice"]),
     ],
 )
-def test_the_top_of_an_object(fields: dict[str, Any], faults: list[str]) -> None:
+def test_validates_top_level_fields_and_metadata(fields: dict[str, Any], faults: list[str]) -> None:
     assert SCHEMA.faults(thing(**fields)) == faults
 
 
-def test_b38_a_misspelt_field_of_a_custom_object_is_told_with_its_path() -> None:
+@pytest.mark.case("B38")
+def test_reports_misspelled_custom_resource_field_with_path() -> None:
     manifest = thing({"secretName": "x", "invalid": "key"})
     assert of(mapping(spec=mapping(secretName=TEXT))).faults(manifest) == ["spec.invalid: unknown field"]
     assert of(mapping(spec={**mapping(secretName=TEXT), **OPEN})).faults(manifest) == []
 
 
-def test_a_definition_may_restrict_names() -> None:
+def test_crd_schema_can_restrict_object_names() -> None:
     schema = of(mapping(metadata=mapping(name={"type": "string", "pattern": "^only$"})))
     assert schema.faults({**WHOLE, "metadata": {"name": "only", "labels": {"a": "b"}}}) == []
     assert schema.faults({**WHOLE, "metadata": {"name": "other"}}) == ["metadata.name: does not match ^only$"]
 
 
-def test_a_schema_without_fields_takes_none() -> None:
+def test_schema_without_properties_rejects_every_field() -> None:
     assert of({"type": "object"}).faults({**WHOLE, "metadata": {"name": "a"}, "spec": {}}) == ["spec: unknown field"]
     assert of({"type": "object", **OPEN}).faults({**WHOLE, "metadata": {"name": "a"}, "spec": {}}) == []
 
 
-def test_not_more_faults_are_told_than_help() -> None:
+def test_number_of_validation_errors_is_capped() -> None:
     assert len(SCHEMA.faults(thing({f"unknown{number}": 1 for number in range(1000)}))) == MOST_FAULTS
 
 
@@ -239,7 +242,8 @@ def test_not_more_faults_are_told_than_help() -> None:
         ({"named": [{"name": "a", "v": None}]}, {"named": [{"name": "a"}]}),
     ],
 )
-def test_trap_12_nulls_of_a_custom_resource_are_left_out(spec: dict[str, Any], sent: dict[str, Any]) -> None:
+@pytest.mark.case("trap-12")
+def test_non_nullable_nulls_are_dropped_from_custom_resource(spec: dict[str, Any], sent: dict[str, Any]) -> None:
     before = thing(spec)
     manifest = copy.deepcopy(before)
     assert SCHEMA.without_nulls(manifest) == thing(sent)
@@ -261,7 +265,8 @@ def test_trap_12_nulls_of_a_custom_resource_are_left_out(spec: dict[str, Any], s
         {"list": [None]},
     ],
 )
-def test_trap_12_nulls_stay_where_they_have_a_place(spec: dict[str, Any]) -> None:
+@pytest.mark.case("trap-12")
+def test_nulls_are_kept_where_schema_allows_them(spec: dict[str, Any]) -> None:
     assert SCHEMA.without_nulls(thing(spec)) == thing(spec)
 
 
@@ -269,13 +274,15 @@ def test_trap_12_nulls_stay_where_they_have_a_place(spec: dict[str, Any]) -> Non
     "whole",
     [OPEN, {"additionalProperties": True}, {"additionalProperties": False}, {"additionalProperties": TEXT}],
 )
-def test_trap_12_nulls_of_a_kind_that_says_what_else_may_stand_at_the_top(whole: dict[str, Any]) -> None:
-    """As Knative's definitions do."""
+@pytest.mark.case("trap-12")
+def test_nulls_are_dropped_when_root_allows_additional_fields(whole: dict[str, Any]) -> None:
+    """Knative CRDs have such schemas."""
     manifest = thing({"name": None, "size": 1}, other=[{"a": None}])
     assert of({**mapping(spec=SPEC), **whole}).without_nulls(manifest) == {**manifest, "spec": {"size": 1}}
 
 
-def test_trap_12_cnpg_with_empty_settings() -> None:
+@pytest.mark.case("trap-12")
+def test_nulls_are_dropped_from_cnpg_cluster_with_empty_settings() -> None:
     schema = of(mapping(spec=mapping(postgresql=mapping(parameters=TEXT), bootstrap=mapping(initdb=mapping(a=TEXT)))))
     manifest = thing({"postgresql": None, "bootstrap": {"initdb": None}}, metadata={"labels": {"a": None}})
     assert schema.faults(manifest) == [
@@ -287,10 +294,10 @@ def test_trap_12_cnpg_with_empty_settings() -> None:
     assert schema.faults(sent) == []
 
 
-# Definitions that can't be used
+# Unusable CRDs
 
 
-def test_another_version_has_another_schema() -> None:
+def test_crd_has_no_schema_for_unknown_version() -> None:
     manifest = definition(mapping(spec=SPEC))
     assert StructuralSchema.of_definition(manifest, "v2") is None
 
@@ -315,18 +322,18 @@ def test_another_version_has_another_schema() -> None:
         mapping(a=keyed(["name", 5], name=TEXT)),
     ],
 )
-def test_a_broken_schema_is_none(schema: Any) -> None:
+def test_invalid_schema_is_ignored(schema: Any) -> None:
     assert StructuralSchema.of_definition(definition(schema), "v1") is None
 
 
 @pytest.mark.parametrize("spec", [None, "text", {}, {"versions": "v1"}, {"versions": [None, {"name": "v1"}]},
                                   {"versions": [{"name": "v1", "schema": "x"}]}])  # fmt: skip
-def test_a_broken_definition_has_no_schema(spec: Any) -> None:
+def test_malformed_crd_has_no_schema(spec: Any) -> None:
     manifest = {**definition({}), "spec": spec}
     assert StructuralSchema.of_definition(manifest, "v1") is None
 
 
-def test_a_definition_that_keeps_everything_has_no_schema() -> None:
+def test_crd_that_preserves_unknown_fields_has_no_schema() -> None:
     manifest = definition(mapping(spec=SPEC), preserveUnknownFields=True)
     assert StructuralSchema.of_definition(manifest, "v1") is None
 
@@ -354,7 +361,7 @@ def test_a_definition_that_keeps_everything_has_no_schema() -> None:
         {"default": {}, "format": 5, "x-kubernetes-validations": "x"},
     ],
 )
-def test_odd_rules_refuse_nothing_and_break_nothing(odd: dict[str, Any]) -> None:
+def test_malformed_schema_keywords_are_ignored(odd: dict[str, Any]) -> None:
     made = StructuralSchema.of_definition(definition(mapping(spec=odd)), "v1")
     values: list[Any] = ["text", 10**400, 1.5, None, True, [], ["x"], [{}], {}, {"a": 1}]
     for value in values:
@@ -362,14 +369,14 @@ def test_odd_rules_refuse_nothing_and_break_nothing(odd: dict[str, Any]) -> None
         assert faults == (["spec[0]: expected text, got mapping"] if odd.get("items") == TEXT and value == [{}] else [])
 
 
-def test_a_very_deep_schema_is_none() -> None:
+def test_very_deep_schema_is_ignored() -> None:
     schema: dict[str, Any] = dict(TEXT)
     for _ in range(5000):
         schema = mapping(a=schema)
     assert StructuralSchema.of_definition(definition(schema), "v1") is None
 
 
-def test_a_deep_object_can_be_checked() -> None:
+def test_validates_deeply_nested_object() -> None:
     schema: dict[str, Any] = dict(TEXT)
     spec: Any = 5
     for _ in range(50):
@@ -386,15 +393,19 @@ def test_a_deep_object_can_be_checked() -> None:
         ({"type": "array", "items": {"type": "string", "pattern": "^(a+)+$"}}, ["a" * 50 + "b"] * 100),
     ],
 )
-def test_a_schema_that_takes_for_ever_is_given_up(schema: dict[str, Any], spec: Any) -> None:
+def test_validation_of_expensive_schema_stops_at_time_limit(
+    schema: dict[str, Any], spec: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(structural_schema, "_MOST_SECONDS", 0.05)
     made = of(mapping(spec=schema))
     start = time.thread_time()
     made.faults(thing(spec))
     made.faults(thing(spec))
-    assert time.thread_time() - start < 6
+    assert time.thread_time() - start < 1.5
 
 
-def test_b38_similar_fields_are_looked_for_among_few_and_for_few(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.case("B38")
+def test_field_name_suggestions_compare_limited_candidates(monkeypatch: pytest.MonkeyPatch) -> None:
     compared: list[int] = []
     real = difflib.get_close_matches
 
@@ -410,7 +421,7 @@ def test_b38_similar_fields_are_looked_for_among_few_and_for_few(monkeypatch: py
     assert sum(compared) <= 500
 
 
-def test_of_a_very_long_enum_as_many_words_are_looked_at_as_time_allows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_enum_check_stops_at_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(structural_schema, "_MOST_SECONDS", -1.0)
     words = {"enum": [f"word{number}" for number in range(1000)]}
     assert of(mapping(spec=mapping(a=words))).faults(thing({"a": "other"})) == []
@@ -419,14 +430,14 @@ def test_of_a_very_long_enum_as_many_words_are_looked_at_as_time_allows(monkeypa
     assert few.faults(thing({"a": "other"})) == ["spec.a: has to be one of A"]
 
 
-def test_of_a_long_enum_the_first_words_are_told() -> None:
+def test_long_enum_error_lists_first_values() -> None:
     made = of(mapping(spec=mapping(a={"enum": list(range(15))})))
     assert made.faults(thing({"a": 20})) == ["spec.a: has to be one of 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and 5 more"]
     assert made.faults(thing({"a": 14})) == []
     assert made.faults(thing({"a": True})) != []
 
 
-# The server's own kinds
+# Built-in kinds
 
 
 def referred(name: str) -> dict[str, Any]:
@@ -434,7 +445,7 @@ def referred(name: str) -> dict[str, Any]:
 
 
 def wrapped(name: str) -> dict[str, Any]:
-    """As the server writes a reference of which it says more."""
+    """Wrap a reference in ``allOf``, as the server does when it adds a description."""
     return {"default": {}, "description": "x", "allOf": [referred(name)]}
 
 
@@ -527,7 +538,7 @@ MAIN = "spec.template.containers[0]"
         ({**deployment(), "status": {"anything": 1}}, []),
     ],
 )  # fmt: skip
-def test_faults_of_the_servers_own_kinds(manifest: dict[str, Any], faults: list[str]) -> None:
+def test_validates_builtin_kinds_against_openapi(manifest: dict[str, Any], faults: list[str]) -> None:
     schema = StructuralSchema.of_openapi(DOCUMENT, "apps", "v1", "Deployment")
     assert schema is not None
     assert not schema.custom
@@ -535,7 +546,7 @@ def test_faults_of_the_servers_own_kinds(manifest: dict[str, Any], faults: list[
     assert schema.without_nulls(manifest) is manifest
 
 
-def test_custom_resources_are_told_by_the_name_of_their_schema() -> None:
+def test_custom_resource_is_recognized_by_openapi_schema_name() -> None:
     schema = StructuralSchema.of_openapi(DOCUMENT, "x.io", "v1", "Thing")
     assert schema is not None
     assert schema.custom
@@ -544,21 +555,21 @@ def test_custom_resources_are_told_by_the_name_of_their_schema() -> None:
 
 
 @pytest.mark.parametrize("kind", ["Other", "Loop", "Missing"])
-def test_kinds_that_the_document_does_not_have(kind: str) -> None:
+def test_missing_or_unresolvable_openapi_kind_has_no_schema(kind: str) -> None:
     assert StructuralSchema.of_openapi(DOCUMENT, "x.io", "v1", kind) is None
 
 
 @pytest.mark.parametrize("document", [{}, {"components": None}, {"components": {"schemas": {"a": None, "b": {
     "x-kubernetes-group-version-kind": "x"}}}}])  # fmt: skip
-def test_documents_that_are_none(document: dict[str, Any]) -> None:
+def test_malformed_openapi_document_has_no_schema(document: dict[str, Any]) -> None:
     assert StructuralSchema.of_openapi(document, "x.io", "v1", "Thing") is None
 
 
 # Cost
 
 
-def test_a_large_definition_is_read_in_no_time() -> None:
-    """1.5 MB, as the largest of real operators."""
+def test_large_crd_schema_is_parsed_quickly() -> None:
+    """The schema is 1.5 MB, like the largest CRDs of real operators."""
     group = mapping(**{f"field{number}": {**TEXT, "description": "x" * 100} for number in range(100)})
     schema = mapping(spec=mapping(**{f"group{number}": copy.deepcopy(group) for number in range(100)}))
     start = time.thread_time()

@@ -1,4 +1,4 @@
-"""What looks like a secret in the values of a release, and what does not."""
+"""Find likely secrets in the values of a Helm release."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ LOGIN = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web-login"}
         ({"existingSecret": "x", "secretName": "x", "key": "x", "password": "", "mountToken": True}, []),
     ],
 )
-def test_places(values: dict[str, Any], places: list[str]) -> None:
+def test_finds_likely_secrets_in_release_values(values: dict[str, Any], places: list[str]) -> None:
     assert [dotted(place) for place in SuspectedSecrets([LOGIN]).in_values(values)] == places
 
 
-def test_only_those_places_are_left_out() -> None:
+def test_removes_only_given_paths_from_values() -> None:
     assert without_places({"a": [1, 2, {"b": 3, "c": None}]}, [("a", 0), ("a", 2, "b")]) == {"a": [2, {"c": None}]}

@@ -1,4 +1,4 @@
-"""Which URLs may be given for a chart repository and for a git repository."""
+"""Validate the URLs of chart and git repositories."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ QUERY = "no ? and no # in the URL of a git repository"
         ("http://user:hunter2@x.test", CREDENTIALS),
     ],
 )
-def test_chart_repositories(url: str, problem: str) -> None:
+def test_validates_chart_repository_url(url: str, problem: str) -> None:
     fault = chart_repository_fault(url)
     assert (fault.problem if fault else "") == problem
 
@@ -112,7 +112,7 @@ def test_chart_repositories(url: str, problem: str) -> None:
         ("git:hunter2@x.test/y", CREDENTIALS),
     ],
 )
-def test_git_repositories(repo: str, problem: str) -> None:
+def test_validates_git_repository_url(repo: str, problem: str) -> None:
     fault = git_repository_fault(repo)
     assert (fault.problem if fault else "") == problem
     assert fault is None or "hunter2" not in fault.hint
@@ -130,5 +130,5 @@ def test_git_repositories(repo: str, problem: str) -> None:
         ("ssh://git@x.test/y", False),
     ],
 )
-def test_scp_like(repo: str, expected: bool) -> None:
+def test_recognizes_scp_style_git_url(repo: str, expected: bool) -> None:
     assert is_scp_like(repo) is expected

@@ -1,4 +1,4 @@
-"""Which values schemas are all in one file."""
+"""Detect external references in a chart's values schema."""
 
 from __future__ import annotations
 
@@ -31,20 +31,20 @@ OUTSIDE = [
 ]
 
 
-@pytest.mark.parametrize("key", ["$ref", "$dynamicRef", "$recursiveRef"])
 @pytest.mark.parametrize(
     ("value", "elsewhere"),
     [*((one, True) for one in OUTSIDE), *((one, False) for one in (META, "#", "#/a/b", "#anchor"))],
 )
-def test_references(key: str, value: str, elsewhere: bool) -> None:
-    assert leads_elsewhere(json.dumps({"properties": {"a": [{"items": {key: value}}]}})) is elsewhere
+def test_detects_external_schema_references(value: str, elsewhere: bool) -> None:
+    for key in ("$ref", "$dynamicRef", "$recursiveRef"):
+        assert leads_elsewhere(json.dumps({"properties": {"a": [{"items": {key: value}}]}})) is elsewhere
 
 
 @pytest.mark.parametrize(
     ("value", "elsewhere"),
     [*((one, True) for one in (*OUTSIDE, "#")), (META, False), ("https://json-schema.org/draft/2020-12/schema", False)],
 )
-def test_the_schema_of_a_schema(value: str, elsewhere: bool) -> None:
+def test_only_json_schema_org_is_allowed_as_meta_schema(value: str, elsewhere: bool) -> None:
     assert leads_elsewhere(json.dumps({"$schema": META, "properties": {"a": {"$schema": value}}})) is elsewhere
 
 
@@ -57,7 +57,7 @@ def test_the_schema_of_a_schema(value: str, elsewhere: bool) -> None:
         ({"description": "see https://charts.example.com"}, False),
     ],
 )
-def test_what_is_no_reference(schema: Any, elsewhere: bool) -> None:
+def test_ids_descriptions_and_property_names_are_not_references(schema: Any, elsewhere: bool) -> None:
     assert leads_elsewhere(json.dumps(schema)) is elsewhere
 
 
@@ -68,13 +68,13 @@ def test_what_is_no_reference(schema: Any, elsewhere: bool) -> None:
         '{"$ref": "#/a", "$ref": "file:///etc/passwd"}',
         '{"\\u0024ref": "file:///etc/passwd"}',
         '\ufeff{"$ref": "/etc/passwd"}',
-        # What this reader can't read, another one may.
+        # Helm may parse input that this parser rejects.
         "{",
-        "[" * 100_000,
+        pytest.param("[" * 100_000, id="deeply nested"),
         "",
     ],
 )
-def test_what_may_be_read_otherwise_leads_elsewhere(text: str) -> None:
+def test_ambiguous_or_invalid_schema_counts_as_external(text: str) -> None:
     assert leads_elsewhere(text)
 
 
@@ -87,5 +87,5 @@ def test_what_may_be_read_otherwise_leads_elsewhere(text: str) -> None:
         ("c/my-values.schema.json", False),
     ],
 )
-def test_where_schemas_are(path: str, found: bool) -> None:
+def test_recognizes_values_schema_by_file_name(path: str, found: bool) -> None:
     assert is_values_schema(path) is found

@@ -1,4 +1,4 @@
-"""Several things in one message, and what of it reaches a terminal."""
+"""Shorten and sanitize message text."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.wording i
         (list("abcde"), "a, b and 3 more"),
     ],
 )
-def test_the_first_few_and_how_many_more(texts: list[str], text: str) -> None:
+def test_long_list_shows_first_items_and_count(texts: list[str], text: str) -> None:
     assert listed(texts, 2) == text
 
 
@@ -35,5 +35,5 @@ def test_the_first_few_and_how_many_more(texts: list[str], text: str) -> None:
         ("x" * 2001, "x" * 1999 + "…"),
     ],
 )
-def test_what_a_terminal_gets(text: str, line: str) -> None:
+def test_message_is_sanitized_and_truncated_for_terminal(text: str, line: str) -> None:
     assert printable(text) == line

@@ -1,8 +1,7 @@
-"""The YAML reader against what Go's reader says; the expected values come from sigs.k8s.io/yaml 1.6 itself."""
+"""Parse and dump YAML. The expected values come from sigs.k8s.io/yaml 1.6."""
 
 from __future__ import annotations
 
-import random
 from typing import Any
 
 import pytest
@@ -13,6 +12,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.yaml_docu
     read_documents,
     read_one,
 )
+from tests.support import sampling
 
 SCALARS: list[tuple[str, Any]] = [
     *((word, True) for word in ("y", "Y", "yes", "Yes", "on", "ON", "true", "TRUE")),
@@ -65,7 +65,7 @@ SCALARS: list[tuple[str, Any]] = [
 
 
 @pytest.mark.parametrize(("text", "value"), SCALARS)
-def test_scalars_mean_what_go_says(text: str, value: Any) -> None:
+def test_scalars_parse_as_in_go(text: str, value: Any) -> None:
     read = read_one(f"a: {text}", "x")["a"]
     assert (read, type(read)) == (value, type(value))
 
@@ -94,7 +94,7 @@ def test_scalars_mean_what_go_says(text: str, value: Any) -> None:
         ("9223372036854775807", "9223372036854775807"),
     ],
 )
-def test_keys_become_text_as_in_go(text: str, key: str) -> None:
+def test_keys_become_strings_as_in_go(text: str, key: str) -> None:
     assert read_one(f"{text}: x", "x") == {key: "x"}
 
 
@@ -119,7 +119,7 @@ def test_keys_become_text_as_in_go(text: str, key: str) -> None:
         ("{a: 1}", {"a": 1}),
     ],
 )  # fmt: skip
-def test_structures(text: str, value: Any) -> None:
+def test_parses_merge_keys_aliases_and_json(text: str, value: Any) -> None:
     assert read_one(text, "x") == value
 
 
@@ -172,7 +172,7 @@ def test_structures(text: str, value: Any) -> None:
         ("a: 1\n---\nb: 1", "x:3: a second document starts here, only one is expected. Remove the ---."),
     ],
 )  # fmt: skip
-def test_errors_say_where_and_what(text: str | bytes, message: str) -> None:
+def test_yaml_error_names_line_and_problem(text: str | bytes, message: str) -> None:
     with pytest.raises(DocumentError) as caught:
         read_one(text, "x")
     assert str(caught.value) == message
@@ -195,17 +195,17 @@ def test_errors_say_where_and_what(text: str | bytes, message: str) -> None:
         ("- a: 1\n  a: 2", [{"a": 2}], ("[0].a",)),
     ],
 )  # fmt: skip
-def test_the_last_of_equal_keys_counts_where_that_is_wanted(text: str, value: Any, repeated: tuple[str, ...]) -> None:
+def test_last_duplicate_key_wins_when_enabled(text: str, value: Any, repeated: tuple[str, ...]) -> None:
     (document,) = read_documents(text, "x", last_key_wins=True)
     assert (document.value, document.repeated) == (value, repeated)
 
 
-def test_repeated_keys_are_those_of_their_document() -> None:
+def test_duplicate_keys_are_tracked_per_document() -> None:
     documents = read_documents("a: 1\na: 2\n---\nb: 1\n---\nc: 1\nc: 2", "x", last_key_wins=True)
     assert [document.repeated for document in documents] == [("a",), (), ("c",)]
 
 
-B05 = """\
+DUPLICATE_KEYS = """\
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -220,14 +220,16 @@ data:
 """
 
 
-def test_b05_a_key_that_stands_twice_is_an_error_with_its_place() -> None:
+@pytest.mark.case("B05")
+def test_duplicate_key_error_names_file_and_line() -> None:
     with pytest.raises(DocumentError) as caught:
-        read_documents(f"a: 1\n---\n{B05}", "web/app.yaml")
+        read_documents(f"a: 1\n---\n{DUPLICATE_KEYS}", "web/app.yaml")
     assert str(caught.value) == "web/app.yaml:10: the key x stands twice in one mapping"
 
 
-def test_b05_a_key_that_stands_twice_in_what_helm_made_has_its_last_value() -> None:
-    (document,) = read_documents(B05, "x", last_key_wins=True)
+@pytest.mark.case("B05")
+def test_duplicate_key_in_helm_manifest_uses_last_value() -> None:
+    (document,) = read_documents(DUPLICATE_KEYS, "x", last_key_wins=True)
     assert (document.value["metadata"]["labels"], document.value["data"]) == ({"x": "one"}, {"k": "b"})
     assert document.repeated == ("metadata.labels.x", "data.k")
 
@@ -235,11 +237,13 @@ def test_b05_a_key_that_stands_twice_in_what_helm_made_has_its_last_value() -> N
 @pytest.mark.parametrize(
     ("written", "mode"), [("0644", 420), ("0o644", 420), ("0800", 800), ('"0644"', "0644"), ("'0o644'", "0o644")]
 )
-def test_b14_file_modes_are_what_kubectl_takes_them_for(written: str, mode: int | str) -> None:
+@pytest.mark.case("B14")
+def test_file_modes_parse_as_in_kubectl(written: str, mode: int | str) -> None:
     assert read_one(f"defaultMode: {written}", "x") == {"defaultMode": mode}
 
 
-def test_b16_only_a_line_of_dashes_outside_of_text_ends_a_document() -> None:
+@pytest.mark.case("B16")
+def test_separator_inside_string_does_not_end_document() -> None:
     stream = (
         "kind: ConfigMap\ndata:\n  pem: |\n    ---\n    -----BEGIN X-----\n    # ---\n    -----END X-----\n"
         '--- # second\nkind: ConfigMap\ndata: {a: "a --- b"}\n...\n---  \nkind: ConfigMap\ndata: {c: third}\n'
@@ -262,7 +266,8 @@ def test_b16_only_a_line_of_dashes_outside_of_text_ends_a_document() -> None:
         ("text", [(1, "text")]),
     ],
 )
-def test_b17_documents_that_hold_nothing_are_left_out_and_no_others(content: str, values: list[Any]) -> None:
+@pytest.mark.case("B17")
+def test_only_empty_documents_are_skipped(content: str, values: list[Any]) -> None:
     assert [(document.index, document.value) for document in read_documents(content.encode(), "x")] == values
 
 
@@ -275,52 +280,53 @@ def test_b17_documents_that_hold_nothing_are_left_out_and_no_others(content: str
         ("priority: 9223372036854775000", {"priority": 9223372036854775000}),
     ],
 )
-def test_trap_10_odd_scalars_of_real_charts(written: str, value: Any) -> None:
+@pytest.mark.case("trap-10")
+def test_parses_unusual_scalars_from_real_charts(written: str, value: Any) -> None:
     (read,) = [document.value for document in read_documents(written, "x")]
     assert (read, type(next(iter(read.values())))) == (value, type(next(iter(value.values()))))
 
 
-def test_too_deep_nesting_is_refused() -> None:
+def test_rejects_deeply_nested_yaml() -> None:
     with pytest.raises(DocumentError, match="nest"):
         read_one("[" * 5000 + "]" * 5000, "x")
     with pytest.raises(DocumentError, match="nest"):
         read_one("".join(" " * depth + "a:\n" for depth in range(2000)), "x")
 
 
-def test_alias_bomb_is_refused() -> None:
+def test_rejects_alias_bomb() -> None:
     levels = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
     levels += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 12)]
     with pytest.raises(DocumentError, match="expand to too many values"):
         read_one("\n".join(levels), "x")
 
 
-def test_aliases_are_counted_over_all_documents() -> None:
-    document = f"a: &a [{', '.join('x' * 100)}]\nb: [{', '.join(['*a'] * 100)}]\n"
-    assert len(read_documents("---\n".join([document] * 30), "x")) == 30
+def test_alias_limit_applies_across_documents() -> None:
+    document = f"a: &a [{', '.join('x' * 10)}]\nb: [{', '.join(['*a'] * 10)}]\n"
+    assert len(read_documents("---\n".join([document] * 30), "x", largest_copy=4000)) == 30
     with pytest.raises(DocumentError, match="expand to too many values"):
-        read_documents("---\n".join([document] * 50), "x")
+        read_documents("---\n".join([document] * 50), "x", largest_copy=4000)
 
 
 @pytest.mark.parametrize("anchor", ["'TEXT'", "{TEXT: 1}"])
-def test_long_texts_count_as_many_values(anchor: str) -> None:
+def test_long_strings_count_more_toward_alias_limit(anchor: str) -> None:
     text = f"a: &a {anchor.replace('TEXT', 'x' * 1000)}\nb: [{', '.join(['*a'] * 10_000)}]"
     with pytest.raises(DocumentError, match="expand to too many values"):
         read_one(text, "x")
 
 
-def test_one_document_is_all_that_is_read_where_one_is_expected() -> None:
+def test_single_document_parser_stops_at_second_document() -> None:
     with pytest.raises(DocumentError, match="a second document starts here"):
         read_one("a: 1\n---\nb: 1\n---\n{ not YAML", "x")
 
 
-def test_a_long_key_is_not_repeated_whole() -> None:
+def test_duplicate_key_error_truncates_long_key() -> None:
     key = "k" * 100
     with pytest.raises(DocumentError) as caught:
         read_one(f"{key}: 1\n{key}: 2", "x")
     assert str(caught.value) == f"x:2: the key {'k' * 60}… stands twice in one mapping"
 
 
-def test_aliases_share_nothing() -> None:
+def test_aliases_are_independent_copies() -> None:
     value = read_one("a: &x {k: [1]}\nb: *x\nc: {<<: *x}", "x")
     value["b"]["k"].append(2)
     assert value == {"a": {"k": [1]}, "b": {"k": [1, 2]}, "c": {"k": [1]}}
@@ -343,12 +349,12 @@ def test_aliases_share_nothing() -> None:
         ("&x a\n---\nb", [(1, 1, "a"), (2, 3, "b")]),
     ],
 )  # fmt: skip
-def test_documents_of_a_stream(text: str, expected: list[tuple[int, int, Any]]) -> None:
+def test_documents_have_index_and_start_line(text: str, expected: list[tuple[int, int, Any]]) -> None:
     documents = read_documents(text.encode(), "x")
     assert [(document.index, document.line, document.value) for document in documents] == expected
 
 
-def test_anchors_end_with_their_document() -> None:
+def test_anchors_are_scoped_to_their_document() -> None:
     with pytest.raises(DocumentError, match="x:3: this alias has no anchor"):
         read_documents("a: &x 1\n---\nb: *x", "x")
 
@@ -366,16 +372,16 @@ def test_anchors_end_with_their_document() -> None:
         ({"a": {}, "b": [], "c": None, "d": True}, "a: {}\nb: []\nc: null\nd: true\n"),
     ],
 )  # fmt: skip
-def test_dump_for_people(value: Any, text: str) -> None:
+def test_dump_quotes_ambiguous_strings_and_uses_block_scalars(value: Any, text: str) -> None:
     assert dump_yaml(value) == text
 
 
-def test_dump_repeats_shared_values() -> None:
+def test_dump_does_not_use_aliases() -> None:
     shared = {"k": 1}
     assert dump_yaml({"a": shared, "b": shared}) == "a:\n  k: 1\nb:\n  k: 1\n"
 
 
-def test_what_is_dumped_is_read_back_the_same() -> None:
+def test_random_values_round_trip_through_yaml() -> None:
     pieces = [
         "a",
         "y",
@@ -397,19 +403,19 @@ def test_what_is_dumped_is_read_back_the_same() -> None:
         "\x85",
     ]
     pieces += ["é", "\ufeff", "😀", "|", ">", "%", "@", "=", "<<", "~", "1", "\x00", "*a", "&b", "!c", "22:22", "."]
-    chance = random.Random(5)
+    rng = sampling.generator("dumped values")
 
     def value(depth: int = 0) -> Any:
-        match chance.randint(0, 9 if depth < 3 else 5):
+        match rng.randint(0, 9 if depth < 3 else 5):
             case 9:
-                return [value(depth + 1) for _ in range(chance.randint(0, 3))]
+                return [value(depth + 1) for _ in range(rng.randint(0, 3))]
             case 8:
-                return {value(9): value(depth + 1) for _ in range(chance.randint(0, 3))}
+                return {value(9): value(depth + 1) for _ in range(rng.randint(0, 3))}
             case 7:
-                return chance.choice([None, True, False, 1, 1.5, 2**60, 1e30, -0.25])
+                return rng.choice([None, True, False, 1, 1.5, 2**60, 1e30, -0.25])
             case _:
-                return "".join(chance.choice(pieces) for _ in range(chance.randint(0, 5)))
+                return "".join(rng.choice(pieces) for _ in range(rng.randint(0, 5)))
 
-    for _ in range(3000):
+    for _ in range(sampling.count(sample=600, full=3000)):
         whole = {"a": value()}
         assert read_one(dump_yaml(whole), "x") == whole

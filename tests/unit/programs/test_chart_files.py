@@ -1,4 +1,4 @@
-"""Reading the texts of charts: folders with links, archives, and archives in them."""
+"""Tests for reading chart files from directories, symlinks and nested archives."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import RenderError
+from ansible_collections.rendimiento.addons.plugins.module_utils.programs import chart_files
 from ansible_collections.rendimiento.addons.plugins.module_utils.programs.chart_files import chart_texts
 
 
@@ -32,7 +33,7 @@ def folder(path: Path, files: Mapping[str, bytes]) -> Path:
     return path
 
 
-def test_every_file_of_a_folder_and_of_archives_in_it(tmp_path: Path) -> None:
+def test_reads_all_files_of_chart_directory_and_nested_archives(tmp_path: Path) -> None:
     files = {"Chart.yaml": b"name: c", "notes.md": b"{{ a }}", "data.bin": b"\xff", "templates/deep/a.yaml": b"a"}
     inner = archive({"sub/templates/b.yaml": b"b", "sub/README.md": b"{{ b }}"})
     assert dict(chart_texts(folder(tmp_path, {**files, "charts/sub.tgz": inner}))) == {
@@ -45,13 +46,13 @@ def test_every_file_of_a_folder_and_of_archives_in_it(tmp_path: Path) -> None:
     }
 
 
-def test_an_archive(tmp_path: Path) -> None:
+def test_reads_files_of_chart_archive(tmp_path: Path) -> None:
     packed = tmp_path / "c.tgz"
     packed.write_bytes(archive({"c/Chart.yaml": b"name: c", "c/charts/s.tar.gz": archive({"s/a.yaml": b"a"})}))
     assert dict(chart_texts(packed)) == {"c/Chart.yaml": "name: c", "s/a.yaml": "a"}
 
 
-def test_links_are_followed_and_cycles_are_not(tmp_path: Path) -> None:
+def test_follows_symlinks_but_not_cycles(tmp_path: Path) -> None:
     chart = folder(tmp_path / "c", {"Chart.yaml": b"name: c", "templates/a.yaml": b"a"})
     folder(tmp_path / "shared", {"b.yaml": b"b", "deep/c.yaml": b"c"})
     (chart / "templates/shared").symlink_to("../../shared")
@@ -81,29 +82,38 @@ BROKEN = {
 
 
 @pytest.mark.parametrize("content", BROKEN.values(), ids=BROKEN)
-def test_a_broken_archive(tmp_path: Path, content: bytes) -> None:
+def test_rejects_corrupt_archive(tmp_path: Path, content: bytes) -> None:
     chart = folder(tmp_path, {"charts/sub.tgz": content})
     with pytest.raises(RenderError, match=r"^charts/sub\.tgz: is no whole chart archive$"):
         list(chart_texts(chart))
 
 
-def test_an_archive_that_unpacks_to_too_much(tmp_path: Path) -> None:
+@pytest.fixture
+def _small_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Scale the limit down from 100 MiB to 1000 KiB. The error message does not change."""
+    assert chart_files.MOST_BYTES == 100 * 1024 * 1024
+    monkeypatch.setattr(chart_files, "MOST_BYTES", 1000 * 1024)
+
+
+@pytest.mark.usefixtures("_small_limit")
+def test_rejects_archive_over_unpacked_size_limit(tmp_path: Path) -> None:
     packed = tmp_path / "c.tgz"
-    packed.write_bytes(archive({f"c/{number}": b"\0" * 21 * 1024 * 1024 for number in range(5)}))
+    packed.write_bytes(archive({f"c/{number}": b"\0" * 210 * 1024 for number in range(5)}))
     with pytest.raises(RenderError, match=r"^c\.tgz: unpacks to more than 100 MiB$"):
         list(chart_texts(packed))
 
 
-def test_archives_in_archives_share_one_limit(tmp_path: Path) -> None:
-    zeros = archive({"data": b"\0" * 30 * 1024 * 1024})
+@pytest.mark.usefixtures("_small_limit")
+def test_nested_archives_share_one_size_limit(tmp_path: Path) -> None:
+    zeros = archive({"data": b"\0" * 300 * 1024})
     packed = tmp_path / "c.tgz"
     packed.write_bytes(archive({f"c/charts/{number}.tgz": zeros for number in range(4)}))
     with pytest.raises(RenderError, match=r"^c/charts/3\.tgz: unpacks to more than 100 MiB$"):
         list(chart_texts(packed))
 
 
-@pytest.mark.parametrize(("depth", "refused"), [(5, False), (6, True), (500, True)])
-def test_archives_in_archives_in_archives(tmp_path: Path, depth: int, refused: bool) -> None:
+@pytest.mark.parametrize(("depth", "refused"), [(5, False), (6, True), (50, True)])
+def test_limits_archive_nesting_depth(tmp_path: Path, depth: int, refused: bool) -> None:
     content = archive({"a.yaml": b"a"})
     for _ in range(depth - 1):
         content = archive({"s/charts/s.tgz": content})
@@ -165,13 +175,13 @@ RARE = {
 
 
 @pytest.mark.parametrize("tar", RARE.values(), ids=RARE)
-def test_what_is_rare_in_a_tar_file_is_refused(tmp_path: Path, tar: bytes) -> None:
+def test_rejects_malformed_or_unusual_tar_entries(tmp_path: Path, tar: bytes) -> None:
     chart = folder(tmp_path, {"charts/sub.tgz": gzip.compress(tar)})
     with pytest.raises(RenderError, match=r"^charts/sub\.tgz: is no whole chart archive$"):
         list(chart_texts(chart))
 
 
-def test_two_gzip_files_in_one_are_refused(tmp_path: Path) -> None:
+def test_rejects_concatenated_gzip_streams(tmp_path: Path) -> None:
     chart = folder(tmp_path, {"charts/sub.tgz": gzip.compress(b"") * 2})
     with pytest.raises(RenderError, match="is no whole chart archive"):
         list(chart_texts(chart))
@@ -196,7 +206,7 @@ def forms() -> list[tuple[str, bytes]]:
 
 
 @pytest.mark.parametrize(("name", "content"), forms(), ids=["pax", "gnu", "ustar"])
-def test_names_in_all_their_forms(tmp_path: Path, name: str, content: bytes) -> None:
+def test_reads_file_names_in_pax_gnu_and_ustar_formats(tmp_path: Path, name: str, content: bytes) -> None:
     packed = tmp_path / "c.tgz"
     packed.write_bytes(content)
     others = {} if name.startswith("p") else {"c/å": "hi"}
@@ -204,7 +214,7 @@ def test_names_in_all_their_forms(tmp_path: Path, name: str, content: bytes) -> 
 
 
 @pytest.mark.parametrize("name", ["c/./values.schema.json", "c\\values.schema.json", "c/x/../values.schema.json/."])
-def test_names_are_as_helm_reads_them(tmp_path: Path, name: str) -> None:
+def test_normalizes_archive_paths_like_helm(tmp_path: Path, name: str) -> None:
     packed = tmp_path / "c.tgz"
     packed.write_bytes(archive({name: b"{}"}))
     assert dict(chart_texts(packed)) == {"c/values.schema.json": "{}"}

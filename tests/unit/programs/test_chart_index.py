@@ -1,4 +1,4 @@
-"""Lookups in index files of chart repositories."""
+"""Tests for looking up charts in a repository index."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def index_of(*versions: dict[str, Any]) -> ChartIndex:
     return ChartIndex.read(json.dumps({"apiVersion": "v1", "entries": {"web": versions}}).encode(), URL)
 
 
-def test_the_entry_of_exactly_one_version() -> None:
+def test_finds_index_entry_by_exact_version() -> None:
     text = f"""
         apiVersion: v1
         entries:
@@ -45,7 +45,7 @@ def test_the_entry_of_exactly_one_version() -> None:
         ("^1.2.0", "1.1.0, 1.2.0-rc.1, 1.2.0, 1.10.0"),
     ],
 )
-def test_a_version_that_is_not_there_is_not_replaced(version: str, near: str) -> None:
+def test_missing_version_error_lists_nearest_versions(version: str, near: str) -> None:
     index = index_of(*({"version": known} for known in ("2.0.0", "1.10.0", "1.2.0", "1.2.0-rc.1", "1.1.0")))
     with pytest.raises(RenderError) as caught:
         index.find("web", version)
@@ -55,7 +55,7 @@ def test_a_version_that_is_not_there_is_not_replaced(version: str, near: str) ->
 @pytest.mark.parametrize(
     ("chart", "hint"), [("wbe", "Did you mean web?"), ("nix", "Correct the name of the chart, or the URL.")]
 )
-def test_a_chart_that_is_not_there(chart: str, hint: str) -> None:
+def test_missing_chart_error_suggests_similar_name(chart: str, hint: str) -> None:
     with pytest.raises(RenderError) as caught:
         index_of({"version": "1.0.0"}).find(chart, "1.0.0")
     assert str(caught.value) == f"{URL}: there is no chart {chart}. {hint}"
@@ -76,7 +76,7 @@ def test_a_chart_that_is_not_there(chart: str, hint: str) -> None:
         ("http://[::1", False),
     ],
 )
-def test_where_an_archive_may_be(address: str, allowed: bool) -> None:
+def test_archive_url_must_be_relative_or_https_without_credentials(address: str, allowed: bool) -> None:
     index = index_of({"version": "1.0.0", "urls": [address]})
     if allowed:
         assert index.find("web", "1.0.0").address == address
@@ -89,14 +89,14 @@ def test_where_an_archive_may_be(address: str, allowed: bool) -> None:
     )
 
 
-def test_a_repository_on_this_host_may_have_its_archives_there() -> None:
+def test_loopback_repository_may_use_http_archive_urls() -> None:
     address = "http://localhost:8080/web-1.0.0.tgz"
     index = index_of({"version": "1.0.0", "urls": [address]})
     assert ChartIndex("http://127.0.0.1:8080", index.entries).find("web", "1.0.0").address == address
 
 
 @pytest.mark.parametrize("digests", [(DIGEST, "ab" * 32), (DIGEST, None), (None, DIGEST), (DIGEST, "ab" * 32, DIGEST)])
-def test_one_version_with_two_digests(digests: tuple[str | None, ...]) -> None:
+def test_rejects_version_listed_with_conflicting_digests(digests: tuple[str | None, ...]) -> None:
     entries = [{"version": "1.0.0", "urls": ["web.tgz"]} | ({"digest": one} if one else {}) for one in digests]
     with pytest.raises(RenderError) as caught:
         index_of(*entries, {"version": "1.1.0"}).find("web", "1.0.0")
@@ -107,18 +107,18 @@ def test_one_version_with_two_digests(digests: tuple[str | None, ...]) -> None:
     assert others.find("web", "1.1.0").digest == DIGEST
 
 
-def test_one_version_twice_with_one_digest() -> None:
+def test_accepts_version_listed_twice_with_same_digest() -> None:
     entry = {"version": "1.0.0", "urls": ["web.tgz"], "digest": DIGEST}
     assert index_of(entry, entry).find("web", "1.0.0").digest == DIGEST
 
 
 @pytest.mark.parametrize("urls", [None, [], [5], "x"])
-def test_an_entry_without_an_archive(urls: Any) -> None:
+def test_rejects_index_entry_without_archive_url(urls: Any) -> None:
     with pytest.raises(RenderError, match="names no archive of web"):
         index_of({"version": "1.0.0", "urls": urls}).find("web", "1.0.0")
 
 
-def test_the_digest_is_compared() -> None:
+def test_rejects_wrong_or_malformed_archive_digest() -> None:
     entry = index_of({"version": "1.0.0", "urls": ["web.tgz"], "digest": DIGEST}).find("web", "1.0.0")
     with pytest.raises(RenderError, match=r"the archive of web 1\.0\.0 has another digest than its index says"):
         entry.check(ARCHIVE + b"x")
@@ -126,7 +126,7 @@ def test_the_digest_is_compared() -> None:
         index_of({"version": "1.0.0", "urls": ["web.tgz"], "digest": "md5"}).find("web", "1.0.0")
 
 
-def test_without_a_digest_the_archive_has_to_be_whole() -> None:
+def test_archive_without_digest_must_be_valid_gzip() -> None:
     entry = index_of({"version": "1.0.0", "urls": ["web.tgz"]}).find("web", "1.0.0")
     entry.check(ARCHIVE)
     for broken in (ARCHIVE[:-4], b"<html>", b"", ARCHIVE[:12] + b"x" + ARCHIVE[13:]):
@@ -135,12 +135,12 @@ def test_without_a_digest_the_archive_has_to_be_whole() -> None:
 
 
 @pytest.mark.parametrize("text", ["entries: []", "- a", "apiVersion: v1"])
-def test_an_index_without_charts(text: str) -> None:
+def test_empty_index_reports_missing_chart(text: str) -> None:
     with pytest.raises(RenderError, match="there is no chart web"):
         ChartIndex.read(text.encode(), URL).find("web", "1.0.0")
 
 
-def test_an_index_that_can_not_be_read() -> None:
+def test_invalid_index_error_names_file_and_line() -> None:
     with pytest.raises(DocumentError) as caught:
         ChartIndex.read(b"entries: {}\nentries: {}\n", URL)
     assert str(caught.value) == f"{URL}/index.yaml:2: the key entries stands twice in one mapping"

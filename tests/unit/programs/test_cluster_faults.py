@@ -1,4 +1,4 @@
-"""Why a connected render failed: texts of helm 4.3.1, told apart from faults of the chart."""
+"""Tests that separate cluster failures from chart errors in the stderr of a connected helm render."""
 
 from __future__ import annotations
 
@@ -18,6 +18,10 @@ LOOKUP = 'Error: template: c/a.yaml:1:3: executing "c/a.yaml" at <lookup "v1">: 
 AWAY = (
     'E1130 17:35:49.286897   25010 memcache.go:403] "Couldn\'t get resource list" err="the server is currently unable '
     'to handle the request" logger="UnhandledError" groupVersion="apps/v1"\n'
+)
+AWAY_BEFORE_HELM_4_3 = (
+    'E1225 20:47:48.816378   10235 memcache.go:287] "Unhandled Error" err="couldn\'t get resource list for apps/v1: '
+    'the server is currently unable to handle the request" logger="UnhandledError"\n'
 )
 
 
@@ -56,7 +60,7 @@ AWAY = (
          'could not get information about the resource ConfigMap "" in namespace "w": resource name may not be empty'),
     ],
 )  # fmt: skip
-def test_what_is_missing_lasts(text: str, fault: str) -> None:
+def test_missing_kind_denied_access_and_invalid_object_are_permanent_failures(text: str, fault: str) -> None:
     assert cluster_fault(text) == ClusterFault(fault, lasting=True)
 
 
@@ -65,6 +69,7 @@ def test_what_is_missing_lasts(text: str, fault: str) -> None:
     [
         ("Error: cluster reachability check failed: kubernetes cluster unreachable: Get \"https://x/version\": EOF\n",
          'kubernetes cluster unreachable: Get "https://x/version": EOF'),
+        ('Error: Kubernetes cluster unreachable: Get "https://x/version": EOF\n', 'Get "https://x/version": EOF'),
         ('Error: unable to continue with install: could not get information about the resource Secret "a": '
          "Internal error occurred: etcdserver: request timed out\n",
          'could not get information about the resource Secret "a": Internal error occurred: etcdserver: request timed '
@@ -75,7 +80,7 @@ def test_what_is_missing_lasts(text: str, fault: str) -> None:
         (f"{LOOKUP}: Too many requests, please try again later.\n", "Too many requests, please try again later"),
         (f"{LOOKUP}: the server has asked for the client to provide credentials\n",
          "the server has asked for the client to provide credentials"),
-        # It may be served: nobody could ask.
+        # Discovery failed, so the kind may exist.
         (f"{LOOKUP}: unable to get apiresource from unstructured: x.io/v1, Kind=Thing: the server is currently unable "
          "to handle the request\n",
          "unable to get apiresource from unstructured: x.io/v1, Kind=Thing: the server is currently unable to handle "
@@ -89,7 +94,7 @@ def test_what_is_missing_lasts(text: str, fault: str) -> None:
          f"[{NO_MATCH.format('Thing', 'x.io/v1')}"),
     ],
 )  # fmt: skip
-def test_what_is_not_answered_may_be_over_in_a_moment(text: str, fault: str) -> None:
+def test_unavailable_api_server_is_transient_failure(text: str, fault: str) -> None:
     assert cluster_fault(text, ["the-token"]) == ClusterFault(fault, lasting=False)
 
 
@@ -102,7 +107,7 @@ def test_what_is_not_answered_may_be_over_in_a_moment(text: str, fault: str) -> 
         'Error: template: c/a.yaml:1:3: executing "c/a.yaml" at <lookup>: wrong number of args for lookup\n',
     ],
 )
-def test_faults_of_the_chart(text: str) -> None:
+def test_chart_errors_are_not_cluster_failures(text: str) -> None:
     assert cluster_fault(text) is None
 
 
@@ -115,11 +120,12 @@ def test_faults_of_the_chart(text: str) -> None:
         ("the server could not find the requested resource", set()),
     ],
 )
-def test_kinds_that_could_not_be_listed(why: str, found: set[str]) -> None:
-    assert unlisted(AWAY.replace("the server is currently unable to handle the request", why)) == found
+@pytest.mark.parametrize("line", [AWAY, AWAY_BEFORE_HELM_4_3], ids=["helm-4.3", "helm-4.2"])
+def test_detects_api_groups_with_transient_discovery_failure(line: str, why: str, found: set[str]) -> None:
+    assert unlisted(line.replace("the server is currently unable to handle the request", why)) == found
 
 
-def test_remarks_on_every_connected_render_are_left_out() -> None:
+def test_drops_routine_helm_warning_about_crds() -> None:
     text = (
         'time=1 level=WARN msg="This chart or one of its subcharts contains CRDs. Rendering may fail or contain '
         'inaccuracies."\nlevel=WARN msg="this chart is deprecated"\n'
@@ -127,7 +133,7 @@ def test_remarks_on_every_connected_render_are_left_out() -> None:
     assert without_notes(text) == 'level=WARN msg="this chart is deprecated"\n'
 
 
-def test_what_a_chart_says_itself_is_no_word_of_the_cluster() -> None:
+def test_chart_fail_message_is_not_parsed_as_cluster_failure() -> None:
     assert (
         cluster_fault("Error: execution error at (app/templates/a.yaml:1:4): error calling lookup: swordfish") is None
     )

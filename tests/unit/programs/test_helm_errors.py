@@ -1,4 +1,4 @@
-"""One clear line for each text that helm 4.3.1 really wrote to standard error."""
+"""Tests for converting the stderr of helm, recorded from version 4.3.1, to one-line errors."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.programs.helm_e
     template_error,
     warnings_of,
 )
-from tests.unit.ending import that_ends
+from tests.support.ending import that_ends
 
 DEBUG = "\n\nUse --debug flag to render out invalid YAML\n"
 TEMPLATE_HINT = "Correct the template, or the values that it uses."
@@ -230,11 +230,11 @@ TEMPLATE_ERRORS = {
 
 
 @pytest.mark.parametrize(("stderr", "line"), TEMPLATE_ERRORS.values(), ids=TEMPLATE_ERRORS)
-def test_a_failed_render_is_one_line(stderr: str, line: str) -> None:
+def test_converts_template_error_to_one_line(stderr: str, line: str) -> None:
     assert str(template_error(stderr)) == line
 
 
-def test_secrets_are_hidden_also_as_go_quotes_them() -> None:
+def test_redacts_go_quoted_secrets() -> None:
     stderr = 'Error: execution error at (a/templates/b.yaml:1:1): key "one\\ntwo" or one\ntwo or sesame-open is weak\n'
     error = template_error(stderr, {"sesame", "one\ntwo", "sesame-open", ""})
     assert error.message == 'key "…" or … or … is weak'
@@ -254,25 +254,25 @@ KEY_FILE = "first line\n  second line\nthird"
         ("true", "true"),
     ],
 )
-def test_values_are_hidden_in_the_forms_of_templates(quoted: str, shown: str) -> None:
+def test_redacts_indented_encoded_and_numeric_secrets(quoted: str, shown: str) -> None:
     secrets = {KEY_FILE, "8.472938412e+09", "4829", "true", "abc"}
     error = template_error(f"Error: execution error at (a/templates/b.yaml:1:1): it is {quoted} abc\n", secrets)
     assert (error.subject, error.message) == ("a/templates/b.yaml:1", f"it is {shown} abc")
 
 
-def test_with_too_many_values_to_look_for_no_text_is_shown() -> None:
+def test_withholds_message_when_there_are_too_many_secrets_to_redact() -> None:
     secrets = {f"value-{number}" for number in range(100_000)}
     error = template_error("Error: execution error at (a/templates/b.yaml:1:1): no value-7\n", secrets)
     assert "value-7" not in str(error)
     assert "too many" in str(error)
 
 
-def test_helm_without_memory() -> None:
+def test_reports_helm_out_of_memory_without_stack_dump() -> None:
     text = "fatal error: runtime: cannot allocate memory\n\ngoroutine 1 [running]:\n"
     assert str(template_error(text)) == "helm needs too much memory. Look for what repeats itself in the chart."
 
 
-def test_a_message_has_an_end() -> None:
+def test_truncates_long_template_error() -> None:
     assert len(str(template_error(f"Error: execution error at (a/templates/b.yaml:1:1): {'long ' * 1000}"))) < 800
 
 
@@ -328,18 +328,18 @@ DOWNLOAD_ERRORS = {
 
 
 @pytest.mark.parametrize(("text", "line"), DOWNLOAD_ERRORS.values(), ids=DOWNLOAD_ERRORS)
-def test_an_index_that_can_not_be_had(text: str, line: str) -> None:
+def test_converts_index_download_error_to_one_line(text: str, line: str) -> None:
     assert str(download_error(text, index=True)) == line
 
 
-def test_an_archive_that_is_gone_is_no_wrong_repository() -> None:
+def test_missing_archive_is_not_reported_as_wrong_repository() -> None:
     error = download_error("Error: failed to fetch http://127.0.0.1:4/web-1.2.3.tgz : 404 Not Found\n", index=False)
     assert str(error) == (
         "the archive that the index names is not there (404 Not Found). Use another version of the chart."
     )
 
 
-def test_what_is_worth_a_warning() -> None:
+def test_extracts_warnings_from_helm_stderr() -> None:
     stderr = (
         'level=WARN msg="this chart is deprecated"\n'
         'level=INFO msg="found symbolic link in path. Contents of linked file included and used" path=/a resolved=/b\n'
@@ -360,36 +360,59 @@ def test_what_is_worth_a_warning() -> None:
     ]
 
 
+def test_extracts_warnings_from_helm_3_stderr_without_values() -> None:
+    stderr = (
+        "WARNING: This chart is deprecated\n"
+        "walk.go:75: found symbolic link in path: /a resolves to /b. Contents of linked file included and used\n"
+        'manifest_sorter.go:199: info: skipping unknown hook: "crd-install"\n'
+        "dependencies.go:64: Warning: Condition path 'db.on' for chart db returned non-bool value\n"
+        "dependencies.go:95: Warning: Tag 'x' for chart db returned non-bool value\n"
+        "coalesce.go:298: warning: cannot overwrite table with non table for web.a (map[password:sesame])\n"
+        'dependencies.go:266: Warning: ImportValues missing table: "exports.x" is not a table\n'
+    )
+    assert warnings_of(stderr) == [
+        "the chart is deprecated",
+        "an object with the unknown hook crd-install is left out, as Helm does",
+        "db.on of the chart db is neither true nor false, and does not count",
+        "tag x of the chart db is neither true nor false, and does not count",
+        "cannot overwrite table with non table for web.a",
+        'ImportValues missing table: "exports.x" is not a table',
+    ]
+
+
 LONG = 1_000_000
-"""More than is ever looked at, so that what is not linear would take hours."""
+"""Far longer than any real input, so that a quadratic parser would not finish."""
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
-    ("explain", "text"),
+    ("explain", "start", "repeated"),
     [
-        (template_error, 'Error: template: a:1: executing "' + '" at <' * LONG),
-        (template_error, "Error: " + 'template: a:1: executing "' * LONG),
-        (template_error, 'Error: a:1:1\n  executing "' + '" at <' * LONG),
-        (template_error, "Error: template: a:1: x" + '"' + '\\"' * LONG),
-        (template_error, "Error: template: a:1: x " + "`" * (LONG + 1)),
-        (template_error, "Error: template: a:1: " + 'cannot parse template "\\' * LONG),
-        (template_error, "Error: YAML parse error on a: " + "cannot unmarshal a into Go struct field a." * LONG),
-        (template_error, "Error: values don't meet the specifications of the schema\na:\n" + "- at '" * LONG),
-        (warnings_of, "a" * LONG),
-        (warnings_of, "level=WARN msg=" + '"\\" a=' * LONG),
-        (warnings_of, 'msg="warning: ' + " (" * LONG + '"'),
+        (template_error, 'Error: template: a:1: executing "', '" at <'),
+        (template_error, "Error: ", 'template: a:1: executing "'),
+        (template_error, 'Error: a:1:1\n  executing "', '" at <'),
+        (template_error, 'Error: template: a:1: x"', '\\"'),
+        (template_error, "Error: template: a:1: x ", "`"),
+        (template_error, "Error: template: a:1: ", 'cannot parse template "\\'),
+        (template_error, "Error: YAML parse error on a: ", "cannot unmarshal a into Go struct field a."),
+        (template_error, "Error: values don't meet the specifications of the schema\na:\n", "- at '"),
+        (warnings_of, "", "a"),
+        (warnings_of, "level=WARN msg=", '"\\" a='),
+        (warnings_of, 'msg="warning: ', " ("),
     ],
 )
-def test_hostile_texts_are_read_once(explain: Callable[[str], object], text: str) -> None:
+def test_parses_pathological_helm_stderr_without_hanging(
+    explain: Callable[[str], object], start: str, repeated: str
+) -> None:
     with that_ends():
-        explain(text[:LONG])
+        explain(start + repeated * (LONG // len(repeated)))
 
 
-def test_a_quote_that_was_cut_off_is_not_repeated() -> None:
+def test_redacts_unterminated_quoted_value() -> None:
     error = template_error('Error: template: a.yaml:1:1: executing "a.yaml" at <x>: wrong type for "sesame \\" sesa')
     assert str(error) == f"a.yaml:1: wrong type for … at <x>. {TEMPLATE_HINT}"
 
 
-def test_a_schema_that_can_not_be_loaded_without_a_reason() -> None:
+def test_reports_unreachable_schema_reference_without_cause() -> None:
     error = template_error(f'{SCHEMA}failing loading "http://x": \n- a')
     assert "refers to http://x, which can't be read" in str(error)

@@ -1,4 +1,4 @@
-"""Texts of real git, ssh and servers, and what is made of them."""
+"""Tests for converting the stderr of git, ssh and git servers to redacted messages."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ NETWORK = "see that the server and the network (a proxy, a firewall) let git thr
         (f"fatal: {'x' * 500}\n", f"git can't read it: {'x' * 200}", NETWORK),
     ],
 )
-def test_known_texts(output: str, message: str, hint: str | None) -> None:
+def test_converts_git_stderr_to_message_and_hint(output: str, message: str, hint: str | None) -> None:
     assert in_words(output)[0] == message
     assert hint in (None, in_words(output)[1])
 
@@ -109,7 +109,7 @@ def test_known_texts(output: str, message: str, hint: str | None) -> None:
         "remote: password=hunter2",
     ],
 )
-def test_secrets_are_taken_out(line: str) -> None:
+def test_redacts_credentials_in_git_stderr(line: str) -> None:
     message, hint = in_words(f"{line}\nfatal: Could not read from remote repository.\n")
     assert "hunter2" not in message + hint
     assert message.startswith("git can't read it: ")

@@ -1,4 +1,4 @@
-"""Objects that two add-ons lay claim to."""
+"""Tests for ownership conflicts and handovers between add-ons."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.bundle im
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.inventory import EntryState
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import Action, PlanItem
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.claims import Claims, settle_claims
-from tests.unit.steps.made_run import MadeRun, config, inventory, item, key, synced
+from tests.support.fake_run import FakeRun, config, inventory, item, key, synced
 
 ASK = '. To take it from there, annotate it in the source with rendimiento.ai/adopt: "true"'
 
 
-def settled(run: MadeRun, name: str, made: PlanItem) -> PlanItem:
-    """The item of that add-on after all claims are settled, twice: a replan settles again what the queue settled."""
+def settled(run: FakeRun, name: str, made: PlanItem) -> PlanItem:
+    """Resolve conflicts and return the item. Resolve twice, because a replan repeats the work of the queue."""
     run.add(name, items=[made])
     session = run.session
     for _ in range(2):
@@ -28,21 +28,21 @@ def settled(run: MadeRun, name: str, made: PlanItem) -> PlanItem:
 
 
 @pytest.mark.parametrize("owner", [None, "", "app", "other"])
-def test_two_add_ons_with_one_object_are_a_clash(run: MadeRun, owner: str | None) -> None:
+def test_blocks_object_defined_by_two_addons(run: FakeRun, owner: str | None) -> None:
     run.add("other", objects=[config("a")])
     made = settled(run, "app", item("a", "update", owner=owner, source="app/a.yaml"))
     assert (made.action, made.verdict) == ("blocked", "verified")
     assert made.reason == "is in two add-ons: here (app/a.yaml) and in other (other.yaml)"
 
 
-def test_an_object_that_moves_is_not_pruned(run: MadeRun) -> None:
+def test_does_not_prune_object_moving_to_another_addon(run: FakeRun) -> None:
     run.add("other", objects=[config("a")])
     made = settled(run, "app", item("a", "prune", owner="app"))
     assert (made.action, made.reason) == ("keep", "moves to add-on other")
 
 
-def test_an_object_that_moves_under_another_api_group_is_not_pruned(run: MadeRun) -> None:
-    """One object can be served in two API groups; only its uid tells."""
+def test_does_not_prune_object_moving_under_another_api_group(run: FakeRun) -> None:
+    """One object can be served by two API groups. Only the UID identifies it."""
     moved = item("a", "adopt", key=key("a", "Event", "events.k8s.io"), owner="app", uid="one")
     run.add("other", objects=[config("b")], items=[moved])
     made = settled(run, "app", item("a", "prune", key=key("a", "Event"), owner="app", uid="one"))
@@ -50,7 +50,7 @@ def test_an_object_that_moves_under_another_api_group_is_not_pruned(run: MadeRun
 
 
 @pytest.mark.parametrize(("state", "action"), [("pending", "keep"), ("applied", "keep"), ("stale", "prune")])
-def test_what_an_add_on_without_a_plan_has_is_not_pruned(run: MadeRun, state: EntryState, action: str) -> None:
+def test_does_not_prune_object_in_inventory_of_invalid_addon(run: FakeRun, state: EntryState, action: str) -> None:
     run.add_record("broken", synced(objects=inventory(a=state))).add_invalid("broken")
     made = settled(run, "app", item("a", "prune", owner="app"))
     assert made.action == action
@@ -58,9 +58,7 @@ def test_what_an_add_on_without_a_plan_has_is_not_pruned(run: MadeRun, state: En
 
 
 @pytest.mark.parametrize(("namespace", "action"), [("web", "keep"), ("elsewhere", "prune")])
-def test_what_may_have_moved_to_an_add_on_that_can_not_be_rendered_is_not_pruned(
-    run: MadeRun, namespace: str, action: str
-) -> None:
+def test_does_not_prune_object_that_may_belong_to_unrendered_addon(run: FakeRun, namespace: str, action: str) -> None:
     run.add("unrendered", objects=None, namespace=namespace)
     run.add_record("invalid", synced(), {"namespace": "nowhere"}).add_invalid("invalid")
     made = settled(run, "app", item("a", "prune", owner="app"))
@@ -70,39 +68,39 @@ def test_what_may_have_moved_to_an_add_on_that_can_not_be_rendered_is_not_pruned
     )
 
 
-def test_what_is_kept_for_good_is_not_said_to_move(run: MadeRun) -> None:
+def test_retained_object_keeps_its_reason_when_another_addon_defines_it(run: FakeRun) -> None:
     run.add("other", objects=[config("a")])
     made = settled(run, "app", item("a", "keep", owner="app", reason="protected", kept_as="retained"))
     assert made.reason == "protected"
 
 
 @pytest.mark.parametrize("action", ["prune", "keep"])
-def test_what_left_the_source_is_judged_by_nothing_else(run: MadeRun, action: str) -> None:
+def test_unrelated_addon_does_not_affect_stale_object(run: FakeRun, action: str) -> None:
     run.add("other", objects=[config("b")])
     made = settled(run, "app", item("a", action, owner="app", reason="r"))  # type: ignore[arg-type]
     assert (made.action, made.reason) == (action, "r")
 
 
-def test_an_object_is_taken_from_an_add_on_that_gave_it_up(run: MadeRun) -> None:
+def test_takes_over_object_removed_from_source_of_previous_owner(run: FakeRun) -> None:
     run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")))
     made = settled(run, "app", item("a", "adopt", owner="other"))
     assert (made.action, made.owner, made.reason) == ("adopt", "other", "handed over by add-on other")
 
 
-def test_an_object_is_taken_from_an_add_on_whose_definition_left_git(run: MadeRun) -> None:
+def test_takes_over_object_of_removed_addon(run: FakeRun) -> None:
     run.add_record("other", synced(objects=inventory(a="applied")))
     run.info.removed.append("other")
     assert settled(run, "app", item("a", "update", owner="other")).action == "update"
 
 
 @pytest.mark.parametrize("action", ["blocked", "replace"])
-def test_what_changes_hands_and_can_not_be_changed_in_place_says_both(run: MadeRun, action: Action) -> None:
+def test_handover_of_immutable_object_reports_both_reasons(run: FakeRun, action: Action) -> None:
     run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")))
     fixed = item("a", action, owner="other", reason="data can't be changed in place", immutable=["data"])
     assert settled(run, "app", fixed).reason == "handed over by add-on other; data can't be changed in place"
 
 
-def test_absent_add_ons_keep_what_their_inventories_hold(run: MadeRun) -> None:
+def test_blocks_adoption_from_invalid_excluded_or_unrendered_addon(run: FakeRun) -> None:
     held = synced(objects=inventory(a="applied"))
     run.add_record("broken", held).add_invalid("broken")
     run.add("left-out", status=held, here=False)
@@ -117,7 +115,7 @@ def test_absent_add_ons_keep_what_their_inventories_hold(run: MadeRun) -> None:
         assert (made.action, made.reason) == ("blocked", reason + ASK)
 
 
-def test_a_label_that_no_inventory_knows_makes_a_foreign_object(run: MadeRun) -> None:
+def test_labeled_object_missing_from_owner_inventory_is_foreign(run: FakeRun) -> None:
     run.add_record("broken", synced()).add_invalid("broken")
     for owner in ("broken", "never-heard-of"):
         made = settled(run, f"app-{owner}", item("a", "update", owner=owner))
@@ -125,60 +123,60 @@ def test_a_label_that_no_inventory_knows_makes_a_foreign_object(run: MadeRun) ->
         assert made.reason == f"its label names add-on {owner}, which does not have it"
 
 
-def unlabelled(run: MadeRun, name: str, action: Action = "adopt", **fields: Any) -> PlanItem:
-    """An item of that add-on for an object that an inventory has, and that no label says anything of."""
+def unlabelled(run: FakeRun, name: str, action: Action = "adopt", **fields: Any) -> PlanItem:
+    """Resolve conflicts for an object that has no owner label."""
     return settled(run, name, item("a", action, owner="", **fields))
 
 
-def test_what_another_record_holds_is_not_adopted_without_its_label(run: MadeRun) -> None:
+def test_blocks_adoption_of_unlabeled_object_in_another_inventory(run: FakeRun) -> None:
     run.add("other", status=synced(objects=inventory(a="applied")), here=False)
     made = unlabelled(run, "app", uid="uid")
     assert (made.action, made.reason) == ("blocked", f"belongs to add-on other, which is not part of this run{ASK}")
-    # With another uid, somebody else made it anew.
+    # A different UID means that the object was recreated.
     assert unlabelled(run, "app2", uid="another").action == "adopt"
 
 
-def test_what_another_record_holds_can_be_asked_for(run: MadeRun) -> None:
+def test_adopt_annotation_takes_object_from_another_inventory(run: FakeRun) -> None:
     run.add("other", status=synced(objects=inventory(a="applied")), here=False)
     made = unlabelled(run, "app", uid="uid", adoption_asked=True)
     assert (made.action, made.reason) == ("adopt", "taken from add-on other, as its source asks")
 
 
 @pytest.mark.parametrize(("state", "action"), [("applied", "blocked"), ("pending", "blocked"), ("stale", "create")])
-def test_what_an_absent_add_on_makes_again_is_not_created(run: MadeRun, state: EntryState, action: str) -> None:
+def test_blocks_creation_of_object_in_inventory_of_excluded_addon(run: FakeRun, state: EntryState, action: str) -> None:
     run.add("other", status=synced(objects=inventory(a=state)), here=False)
     assert settled(run, "app", item("a", "create")).action == action
 
 
-def test_what_an_add_on_of_the_run_gave_up_is_created(run: MadeRun) -> None:
+def test_creates_object_removed_from_source_of_another_addon(run: FakeRun) -> None:
     run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")))
     made = settled(run, "app", item("a", "create"))
     assert (made.action, made.reason) == ("create", "")
 
 
-def test_what_only_the_label_says_is_ours_is_still_the_other_records(run: MadeRun) -> None:
+def test_other_inventory_takes_precedence_over_own_label(run: FakeRun) -> None:
     run.add("other", status=synced(objects=inventory(a="applied")), here=False)
     assert settled(run, "app", item("a", owner="app", uid="uid")).action == "blocked"
 
 
-def test_a_suspended_add_on_keeps_what_it_has(run: MadeRun) -> None:
+def test_blocks_adoption_from_suspended_addon(run: FakeRun) -> None:
     run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")), suspend=True)
     made = settled(run, "app", item("a", "adopt", owner="other", uid="uid"))
     assert (made.action, made.reason) == ("blocked", f"belongs to add-on other, which is suspended or paused{ASK}")
 
 
-def test_what_is_refused_anyway_keeps_its_reason(run: MadeRun) -> None:
+def test_blocked_object_keeps_its_original_reason(run: FakeRun) -> None:
     made = settled(run, "app", item("a", "blocked", owner="gone", reason="belongs to Helm release x"))
     assert (made.action, made.reason) == ("blocked", "belongs to Helm release x")
 
 
 @pytest.mark.parametrize("owner", ["app", "", None])
-def test_own_new_and_foreign_objects_are_left_as_they_are(run: MadeRun, owner: str | None) -> None:
+def test_unclaimed_objects_keep_their_planned_action(run: FakeRun, owner: str | None) -> None:
     made = settled(run, "app", item("a", "update", owner=owner))
     assert (made.action, made.owner, made.reason) == ("update", owner, "")
 
 
-def test_a_namespace_may_be_created_by_several(run: MadeRun) -> None:
+def test_several_addons_may_create_same_namespace(run: FakeRun) -> None:
     manifest = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "web"}}
     run.add("other")
     made = BundleObject(manifest, "createNamespace", True)

@@ -1,8 +1,7 @@
-"""What has to be gone before what is deleted: the order of applying, inverted, and who may have to finish an object."""
+"""Tests for the order in which objects are deleted."""
 
 from __future__ import annotations
 
-import time
 from typing import Any
 
 import pytest
@@ -11,6 +10,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.graph imp
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import Manifest, ObjectKey, key_of
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.uninstall import Footprint, InstalledObject
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.deletion_order import deletion_edges
+from tests.support.ending import that_ends
 
 RBAC = "rbac.authorization.k8s.io/v1"
 
@@ -80,27 +80,27 @@ def edges(*manifests: Manifest, uninstalled: Footprint | None = None) -> dict[Ob
         (SERVICE, API),
     ],
 )
-def test_what_goes_first(later: Manifest, earlier: Manifest) -> None:
+def test_deletes_dependents_before_their_prerequisites(later: Manifest, earlier: Manifest) -> None:
     everything = (THING, CONFIG, ACCOUNT, ROLE, BINDING, OPERATOR, SERVICE, WEBHOOK, API, SERVED, OTHER)
     found = edges(*everything)
     assert key_of(earlier) in {edge.key for edge in found[key_of(later)]}
     assert all(edge.need == "ready" and edge.reason for wanted in found.values() for edge in wanted)
 
 
-def test_what_nothing_needs_waits_for_nothing() -> None:
+def test_unrelated_object_is_deleted_without_waiting() -> None:
     assert edges(THING, OPERATOR, OTHER)[key_of(OTHER)] == []
 
 
 @pytest.mark.parametrize("text", ["x.io/Thing/web/one", "nonsense", "apps/Deployment/web/operator, x.io/Thing/web/one"])
-def test_what_people_ordered_counts_more_and_what_makes_no_sense_does_not(text: str) -> None:
-    """The annotation of a live object may say anything by now; that must not keep it for ever."""
+def test_deletion_follows_valid_depends_on_and_ignores_invalid(text: str) -> None:
+    """An invalid annotation on a live object must not block its deletion forever."""
     found = edges(THING, after(text, OPERATOR), SERVICE)
     first = {edge.key for edge in found[key_of(THING)]}
     assert first == (set() if text == "nonsense" else {key_of(OPERATOR)})
     assert key_of(THING) in {edge.key for edge in found[key_of(SERVICE)]}
 
 
-def test_an_uninstall_deletes_an_api_before_all_that_it_does_not_serve() -> None:
+def test_uninstall_deletes_apiservice_after_its_objects_and_before_others() -> None:
     found = edges(API, SERVED, OTHER, uninstalled=Footprint())
     assert [[edge.key for edge in found[key_of(one)]] for one in (SERVED, API, OTHER)] == [
         [],
@@ -109,25 +109,25 @@ def test_an_uninstall_deletes_an_api_before_all_that_it_does_not_serve() -> None
     ]
 
 
-def test_an_uninstall_follows_blockers_that_the_live_objects_do_not_tell() -> None:
+def test_uninstall_follows_recorded_dependencies() -> None:
     applied = Footprint([InstalledObject(key_of(CONFIG), "v1", [key_of(OTHER), key_of(ROLE)])])
     assert [edge.key for edge in edges(CONFIG, OTHER, uninstalled=applied)[key_of(OTHER)]] == [key_of(CONFIG)]
 
 
-def test_a_cycle_of_annotations_is_given_up() -> None:
+def test_deletion_ignores_depends_on_cycle() -> None:
     found = edges(after("/ConfigMap/web/unrelated", CONFIG), after("/ConfigMap/web/config", OTHER), OPERATOR)
     assert [edge.key for edge in found[key_of(CONFIG)]] == [key_of(OPERATOR)]
     assert found[key_of(OTHER)] == []
 
 
-def test_many_objects_of_an_operator_with_many_parts_are_quickly_in_order() -> None:
-    """A chain of annotations among them, so that something has to be looked up. It once took minutes."""
+@pytest.mark.long
+def test_orders_deletion_of_large_operator_without_hanging() -> None:
+    """The chain of annotations forces reachability checks, which once took minutes."""
     things = [made("x.io/v1", "Thing", f"thing-{number}") for number in range(1000)]
     parts = [deployment("part-0"), *(
         after(f"apps/Deployment/web/part-{number - 1}", deployment(f"part-{number}")) for number in range(1, 250)
     )]  # fmt: skip
-    began = time.process_time()
-    found = deletion_edges({key_of(manifest): manifest for manifest in [*things, *parts]}, {("x.io", "Thing")})
-    assert time.process_time() - began < 5
+    with that_ends():
+        found = deletion_edges({key_of(manifest): manifest for manifest in [*things, *parts]}, {("x.io", "Thing")})
     assert all(len(found[key_of(part)]) >= len(things) for part in parts)
     assert {edge.key for edge in found[key_of(parts[0])]} == {key_of(one) for one in [*things, parts[1]]}

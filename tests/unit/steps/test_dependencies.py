@@ -1,4 +1,4 @@
-"""What add-ons depend on, and who is skipped."""
+"""Tests for dependencies between add-ons."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.dependenc
     dependencies,
     failed_dependency,
 )
-from tests.unit.steps.made_run import MadeRun
+from tests.support.fake_run import FakeRun
 
 
 @pytest.fixture
-def chain(run: MadeRun) -> MadeRun:
+def chain(run: FakeRun) -> FakeRun:
     """app -> (db, cache), db -> operator, cache -> operator; old and broken are not part of the run."""
     run.add("operator").add("db", dependsOn=["operator"]).add("cache", dependsOn=["operator"])
     run.add("app", dependsOn=["db", "cache"])
@@ -35,15 +35,15 @@ def chain(run: MadeRun) -> MadeRun:
         ("nobody", []),
     ],
 )
-def test_direct_ones_first_and_each_once(chain: MadeRun, name: str, found: list[str]) -> None:
+def test_lists_direct_dependencies_first_without_duplicates(chain: FakeRun, name: str, found: list[str]) -> None:
     assert dependencies(chain.session, name) == found
 
 
-def test_bundles_of_what_was_rendered(chain: MadeRun) -> None:
+def test_returns_bundles_of_rendered_dependencies_only(chain: FakeRun) -> None:
     assert [bundle.name for bundle in bundles_of_dependencies(chain.session, "mixed")] == ["operator"]
 
 
-def test_a_changed_dependency_is_found_through_others(chain: MadeRun) -> None:
+def test_finds_changed_transitive_dependency(chain: FakeRun) -> None:
     assert changed_dependency(chain.session, "app") == ""
     chain.outcome(Outcome("operator", pruned=[ObjectResult(ObjectKey("", "ConfigMap", "web", "a"))]))
     assert changed_dependency(chain.session, "app") == "operator"
@@ -64,9 +64,11 @@ def test_a_changed_dependency_is_found_through_others(chain: MadeRun) -> None:
         (Outcome("operator", phase="Error"), ""),
     ],
 )  # fmt: skip
-def test_who_is_skipped(chain: MadeRun, outcome: Outcome, reason: str) -> None:
+def test_skips_addon_when_direct_dependency_failed_or_was_skipped(
+    chain: FakeRun, outcome: Outcome, reason: str
+) -> None:
     assert failed_dependency(chain.outcome(outcome).session, "app") == reason
 
 
-def test_an_invalid_dependency_skips(chain: MadeRun) -> None:
+def test_skips_addon_with_invalid_dependency(chain: FakeRun) -> None:
     assert failed_dependency(chain.session, "mixed") == "depends on broken, whose definition is invalid"

@@ -1,4 +1,4 @@
-"""A step's failure is its add-on's outcome, whatever it is."""
+"""Tests for saving the failure of a step as the outcome of its add-on."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import AddonError, RenderError
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import ObjectKey
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.failures import failure_kept
-from tests.unit.steps.made_run import MadeRun
+from tests.support.fake_run import FakeRun
 
 
-def test_an_error_is_kept_and_goes_on(run: MadeRun) -> None:
+def test_addon_error_is_saved_and_reraised(run: FakeRun) -> None:
     error = RenderError("is broken", subject="a.yaml")
     with pytest.raises(RenderError) as caught, failure_kept(run.add("web").session, "web"):
         raise error
@@ -21,7 +21,7 @@ def test_an_error_is_kept_and_goes_on(run: MadeRun) -> None:
     assert (outcome.phase, outcome.error) == ("Error", "add-on web: a.yaml: is broken")
 
 
-def test_what_nobody_expected_is_the_add_ons_error_and_tells_no_secret(run: MadeRun) -> None:
+def test_unexpected_exception_becomes_addon_error_without_its_message(run: FakeRun) -> None:
     with pytest.raises(AddonError) as caught, failure_kept(run.add("web").session, "web"):
         ObjectKey.from_json(["s3cret"])
     assert isinstance(caught.value.__cause__, ValueError)
@@ -36,7 +36,7 @@ def test_what_nobody_expected_is_the_add_ons_error_and_tells_no_secret(run: Made
 
 
 @pytest.mark.parametrize("ending", [KeyboardInterrupt, SystemExit])
-def test_the_end_of_the_process_is_no_failure(run: MadeRun, ending: type[BaseException]) -> None:
+def test_interrupt_and_exit_are_not_saved_as_failures(run: FakeRun, ending: type[BaseException]) -> None:
     with pytest.raises(ending), failure_kept(run.add("web").session, "web"):
         raise ending
     assert run.directory.outcome("web").error == ""

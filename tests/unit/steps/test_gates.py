@@ -1,4 +1,4 @@
-"""The gates: which plan is held back, and the strictest reason first."""
+"""Tests for the gates that block a plan."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem, Takeover
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.gates import judge
-from tests.unit.steps.made_run import WAITS, MadeRun, item, synced
+from tests.support.fake_run import WAITS, FakeRun, item, synced
 
 ADOPT = {"adopt": True}
 FORCE = {"adopt": True, "allowAdoptChanges": True}
@@ -37,7 +37,7 @@ CONTESTED = (
 CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, str]] = [
     ([], {}, None, "", ""),
     ([NEW, MINE], {}, synced(), "", ""),
-    # The label alone is no proof that the add-on made it: its record was lost, and nothing says what was applied.
+    # Without the Addon resource, the label does not prove that the add-on created the object.
     ([MINE, LOST], {}, None, "adoption",
      "labelled as this add-on's, but in no record, so its record was lost: ConfigMap web/mine, ConfigMap web/lost. "
      "Not in the source: ConfigMap web/lost. Set adopt: true to take them over; nothing is pruned in that run"),
@@ -55,7 +55,7 @@ CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, st
     ([BLOCKED, UNKNOWN, THEIRS_OTHER], MANUAL, None, "refused",
      "ConfigMap web/bad: the API server refuses it (and 1 more)"),
     ([UNKNOWN], FORCE, None, "refused", "ConfigMap web/dark: no right"),
-    # What is left out alone holds nothing else back.
+    # An immutable object and its dependents do not block other objects.
     ([FIXED, NEEDY, NEW], {}, synced(), "", ""),
     ([FIXED, BLOCKED], {}, synced(), "refused", "ConfigMap web/bad: the API server refuses it"),
     ([THEIRS_FIXED], {}, synced(), "adoption",
@@ -68,7 +68,7 @@ CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, st
      "taking over what runs would change ConfigMap web/taken. Correct the source until nothing changes, "
      "or set allowAdoptChanges: true"),
     ([item("kept", "keep", "unknown", reason="API group x does not answer")], {}, None, "", ""),
-    # Adoption: never without being asked, and then only when nothing changes.
+    # Adoption must be requested, and must change nothing.
     ([THEIRS_EQUAL], {}, synced(), "adoption",
      "already in the cluster and not this add-on's: ConfigMap web/equal. Set adopt: true to take them over"),
     ([THEIRS_OTHER], {}, synced(), "adoption",
@@ -87,7 +87,7 @@ CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, st
     ([item(name, "adopt", owner="") for name in "abcde"], {}, None, "adoption",
      "already in the cluster and not this add-on's: ConfigMap web/a, ConfigMap web/b, ConfigMap web/c and 2 more. "
      "Set adopt: true to take them over"),
-    # What the source asks for by name needs no leave for the whole add-on; what others own needs just that.
+    # The adopt annotation replaces `adopt: true`, and is required for fields that other managers own.
     ([item("other", "update", owner="", adoption_asked=True)], {}, synced(), "", ""),
     ([item("other", "update", owner="", adoption_asked=True), THEIRS_EQUAL], {}, synced(), "adoption",
      "already in the cluster and not this add-on's: ConfigMap web/equal. Set adopt: true to take them over"),
@@ -95,7 +95,7 @@ CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, st
     ([item("other", "update", owner="", contested=[LAMBDA], adoption_asked=True)], {}, synced(), "", ""),
     ([item("other", "update", owner="", takes_over=[EDITED])], FORCE, synced(), "", ""),
     ([item("mine", "update", owner="app", contested=[LAMBDA])], {}, synced(), "", ""),
-    # Manual sync waits for a change alone, and for a request that is newer than the last that was served.
+    # Manual sync blocks only changes, until a request is newer than the last applied one.
     ([MINE], MANUAL, synced(), "manual-sync", WAITS),
     ([item("old", "prune", owner="app")], MANUAL, synced(), "manual-sync", WAITS),
     ([MINE], MANUAL, synced(appliedSyncRequest=3), "manual-sync", WAITS),
@@ -105,8 +105,8 @@ CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, st
 
 
 @pytest.mark.parametrize(("items", "definition", "status", "gate", "reason"), CASES)
-def test_gates(
-    run: MadeRun,
+def test_plan_gets_strictest_applicable_gate(
+    run: FakeRun,
     items: list[PlanItem],
     definition: dict[str, Any],
     status: dict[str, Any] | None,
@@ -119,7 +119,7 @@ def test_gates(
     ).session
     plan, bundle = run.plan("app"), session.directory.bundle("app")
     assert bundle is not None
-    # A gate that does not hold any more is taken away.
+    # A gate from an earlier evaluation is cleared.
     plan.gate, plan.gate_reason = "adoption", "old"
     judge(session, plan, bundle)
     assert (plan.gate, plan.gate_reason) == (gate, reason)
@@ -137,12 +137,12 @@ NOT_KNOWN = f"; it is not known whether objects of these kinds are there: {', '.
         ([SAME], ADOPT, f"its record was lost{NOT_KNOWN}What is not found now is never pruned: have these listed "
          "by the acting account, or set allowAdoptChanges: true to do without"),
         ([SAME], FORCE, ""),
-        # A new add-on has nothing that was lost.
+        # A new add-on has no lost objects.
         ([NEW], {}, ""),
     ],
 )  # fmt: skip
-def test_what_could_not_be_looked_for_after_the_record_was_lost_holds_the_plan_back(
-    run: MadeRun, items: list[PlanItem], definition: dict[str, Any], reason: str
+def test_unlistable_kinds_block_plan_after_addon_resource_is_lost(
+    run: FakeRun, items: list[PlanItem], definition: dict[str, Any], reason: str
 ) -> None:
     session = run.add("app", items=items, plan={"unknown": UNKNOWN_KINDS}, **definition).session
     plan, bundle = run.plan("app"), session.directory.bundle("app")

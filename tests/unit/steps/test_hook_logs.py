@@ -1,4 +1,4 @@
-"""What the pod of a hook says is shown only when all Secrets that it was given are known."""
+"""Tests for withholding hook output that cannot be redacted."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors im
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.hook_logs import HookLogs
 
 
-def test_a_termination_message_is_withheld_like_the_log_when_a_secret_can_not_be_read() -> None:
+def test_withholds_log_and_termination_message_when_secret_is_unreadable() -> None:
     ended = {"terminated": {"exitCode": 1, "message": "no login with swordfish"}}
     pod = {
         "metadata": {"name": "h", "namespace": "app", "creationTimestamp": "now"},

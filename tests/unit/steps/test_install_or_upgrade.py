@@ -1,4 +1,4 @@
-"""Telling from a live object which of two renders it was made of."""
+"""Tests for detecting whether a live object came from an install or an upgrade render."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.install_o
     [
         ({"a": 1, "edited": 9}, {"a": 1, "edited": 0}, {"a": 2, "edited": 0}, True),
         ({"a": 2}, {"a": 1}, {"a": 2}, False),
-        # A controller has changed what only the installation sets.
+        # A controller changed a field that only the install render sets.
         ([{"policy": "Fail"}], [{"policy": "Ignore"}], [{}], False),
         ({"a": 1, "b": "default"}, {"a": 1}, {"a": 1, "b": "x"}, True),
         ({"a": 1, "b": "x"}, {"a": 1}, {"a": 1, "b": "x"}, False),
@@ -26,5 +26,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.install_o
         ({"password": "x"}, {"password": MARKER}, None, True),
     ],
 )
-def test_only_what_tells_the_renders_apart_counts(live: Any, install: Any, upgrade: Any, agrees: bool) -> None:
+def test_compares_only_fields_that_differ_between_install_and_upgrade(
+    live: Any, install: Any, upgrade: Any, agrees: bool
+) -> None:
     assert agrees_with(live, install, upgrade) == agrees

@@ -1,4 +1,4 @@
-"""What is left out together with an object that can't be changed in place."""
+"""Tests for skipping the dependents of an object with an immutable change."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.left_out import leave_out_dependents
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.object_graph import ObjectOrder
-from tests.unit.steps.made_run import config, item
+from tests.support.fake_run import config, item
 
 
 def after(name: str, *blockers: str) -> dict[str, Any]:
@@ -27,7 +27,7 @@ FIXED: dict[str, Any] = {"immutable": ["data"], "reason": "can't be changed in p
 ROOT = "ConfigMap web/fixed"
 
 
-def test_what_comes_after_it_is_left_out_directly_or_through_others() -> None:
+def test_blocks_transitive_dependents_of_immutable_object() -> None:
     items = [item("fixed", "blocked", **FIXED), item("next"), item("last", "update"), item("apart", "update")]
     assert left_out(*items) == {"last": ROOT}
     assert [one.action for one in items] == ["blocked", "unchanged", "blocked", "update"]
@@ -35,13 +35,13 @@ def test_what_comes_after_it_is_left_out_directly_or_through_others() -> None:
     assert items[2].left_out
 
 
-def test_what_needs_it_itself_names_nothing_in_between() -> None:
+def test_direct_dependent_reason_names_only_immutable_object() -> None:
     items = [item("fixed", "blocked", **FIXED), item("next", "update")]
     assert left_out(*items) == {"next": ROOT}
     assert items[1].reason == "needs ConfigMap web/fixed, which can't be changed in place"
 
 
-def test_what_could_not_be_checked_or_is_refused_waits_for_it_like_the_rest() -> None:
+def test_unverified_and_rejected_dependents_are_blocked_by_immutable_object() -> None:
     items = [
         item("fixed", "blocked", **FIXED),
         item("next", "blocked", reason="unknown field"),
@@ -50,10 +50,10 @@ def test_what_could_not_be_checked_or_is_refused_waits_for_it_like_the_rest() ->
     assert left_out(*items) == {"next": ROOT, "last": ROOT}
 
 
-def test_nothing_is_left_out_for_what_is_replaced_or_just_refused() -> None:
+def test_replaced_or_rejected_object_does_not_block_dependents() -> None:
     assert left_out(item("fixed", "replace", **FIXED), item("next", "update")) == {}
     assert left_out(item("fixed", "blocked", reason="is wrong"), item("next", "update")) == {}
 
 
-def test_nothing_beside_it_is_left_out() -> None:
+def test_immutable_object_does_not_block_unrelated_objects() -> None:
     assert left_out(item("fixed", "blocked", **FIXED), item("apart", "create"), item("both", "create")) == {}

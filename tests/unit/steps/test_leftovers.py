@@ -1,4 +1,4 @@
-"""Which refusals mean a default that is in the way, and what is sent and predicted then."""
+"""Tests for server defaults that conflict with a changed field."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ def deployment(strategy: Any, **metadata: Any) -> dict[str, Any]:
     [
         (refusal(IN_THE_WAY), {"type": "Recreate"}, [FIELD]),
         (refusal(IN_THE_WAY), {"type": "Recreate", "rollingUpdate": None}, [FIELD]),
-        # The source has it: that is a wrong source.
+        # The source sets the field, so the source is invalid.
         (refusal(IN_THE_WAY), {"type": "Recreate", "rollingUpdate": {"maxSurge": 1}}, []),
-        # Nothing of the source is next to it, so that nothing of it can be what forbids it.
+        # The source sets no sibling field that could forbid it.
         (refusal(IN_THE_WAY), {}, []),
         (refusal(IN_THE_WAY), None, []),
-        # Something else is wrong as well.
+        # The object has another validation error.
         (
             refusal(IN_THE_WAY, ("FieldValueInvalid", "spec.replicas", "Invalid value: -1: must be")),
             {"type": "Recreate"},
@@ -53,18 +53,20 @@ def deployment(strategy: Any, **metadata: Any) -> dict[str, Any]:
         (refusal(IN_THE_WAY, status=409), {"type": "Recreate"}, []),
     ],
 )
-def test_what_is_a_leftover(error: ApiError, strategy: Any, found: list[tuple[str, ...]]) -> None:
+def test_detects_rejection_caused_by_leftover_default(
+    error: ApiError, strategy: Any, found: list[tuple[str, ...]]
+) -> None:
     assert leftovers_of(error, deployment(strategy), deployment(ROLLING)) == found
 
 
-def test_what_is_asked_and_predicted() -> None:
+def test_builds_request_and_prediction_for_leftover_default() -> None:
     body, live = deployment({"type": "Recreate", "rollingUpdate": None}), deployment(ROLLING)
     assert with_leftovers(body, live, [FIELD])["spec"] == {"replicas": 1, "strategy": ROLLING}
     assert without_leftovers(live, body, [FIELD])["spec"] == {"replicas": 1, "strategy": {"type": "Recreate"}}
     assert live["spec"]["strategy"] == ROLLING
 
 
-def test_whose_it_is_is_told_unless_it_is_nobodys() -> None:
+def test_reports_other_manager_of_leftover_default() -> None:
     fields: dict[str, Any] = {"f:spec": {"f:strategy": {"f:rollingUpdate": {"f:maxSurge": {}}}}}
     entries = [
         {"manager": "rendimiento-addons", "operation": "Apply", "fieldsV1": {"f:spec": {"f:strategy": {"f:type": {}}}}},

@@ -1,8 +1,7 @@
-"""What comes before what inside an add-on, also when its objects are odd."""
+"""Tests for the apply order of the objects in an add-on."""
 
 from __future__ import annotations
 
-import time
 from typing import Any
 
 import pytest
@@ -15,6 +14,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.steps.object_gr
     check_order,
     rank_of,
 )
+from tests.support.ending import that_ends
 
 RBAC = "rbac.authorization.k8s.io"
 
@@ -87,7 +87,7 @@ def blockers(manifest: dict[str, Any]) -> set[str]:
          {"sec", "first", "sandboxed"}),
     ],
 )  # fmt: skip
-def test_pods_come_after_what_they_use(spec: dict[str, Any], expected: set[str]) -> None:
+def test_pods_come_after_objects_they_reference(spec: dict[str, Any], expected: set[str]) -> None:
     for manifest in (pod(spec), deployment(spec)):
         assert blockers(manifest) == {"web"} | expected
 
@@ -108,7 +108,7 @@ def test_pods_come_after_what_they_use(spec: dict[str, Any], expected: set[str])
         {"containers": [None, {"env": "x"}, {"env": [{"valueFrom": "x"}]}, {"envFrom": [{"secretRef": {"name": {}}}]}]},
     ],
 )
-def test_odd_pods_have_no_references(spec: Any) -> None:
+def test_malformed_pod_spec_adds_no_dependencies(spec: Any) -> None:
     assert blockers(pod(spec)) == {"web"}
 
 
@@ -146,26 +146,26 @@ def test_bindings_come_after_their_role(manifest: dict[str, Any], expected: set[
         (" , ", set()),
     ],
 )
-def test_the_annotation_adds_edges(text: str, expected: set[str]) -> None:
+def test_depends_on_annotation_adds_edges(text: str, expected: set[str]) -> None:
     assert blockers(pod({}, annotations={"rendimiento.ai/depends-on": text})) == {"web"} | expected
 
 
 @pytest.mark.parametrize(
     "text", ["Service/web/svc", "svc", "/Service/web/", "//web/svc", "a/b/c/d/e", "x.io/Thing/web/t h/"]
 )
-def test_an_annotation_that_can_not_be_read_names_its_object(text: str) -> None:
+def test_malformed_depends_on_error_names_object(text: str) -> None:
     with pytest.raises(GraphError, match=r"Pod web/p: annotation rendimiento.ai/depends-on: .* is not <group>/<kind>"):
         blockers(pod({}, annotations={"rendimiento.ai/depends-on": text}))
 
 
 @pytest.mark.parametrize("name", ["nobody", "p"])
-def test_depends_on_names_another_object_of_the_add_on(name: str) -> None:
+def test_depends_on_must_name_another_object_of_addon(name: str) -> None:
     manifest = pod({}, annotations={"rendimiento.ai/depends-on": f"/Pod/web/{name}"})
     with pytest.raises(GraphError, match=f"names what is no other object .*: Pod web/p -> Pod web/{name}. Correct it"):
         check_order([manifest])
 
 
-def test_all_that_annotations_name_and_is_not_there_is_told_at_once_up_to_a_bound() -> None:
+def test_reports_missing_depends_on_targets_together_up_to_limit() -> None:
     manifests = [
         pod({}, name=name, annotations={"rendimiento.ai/depends-on": "/Pod/web/x, /Pod/web/y"}) for name in "ab"
     ]
@@ -179,7 +179,7 @@ def test_all_that_annotations_name_and_is_not_there_is_told_at_once_up_to_a_boun
         )})])  # fmt: skip
 
 
-def test_edges_say_why_and_none_leads_to_the_object_itself() -> None:
+def test_edges_have_reasons_and_no_self_references() -> None:
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "web"}}
     assert blockers(namespace) == set()
     reasons = {edge.key.name: edge.reason for edge in edges(pod({"serviceAccountName": "sa"}))}
@@ -244,7 +244,8 @@ ON_SECOND = f"{ADMISSION}/MutatingWebhookConfiguration//second"
         ),
     ],
 )
-def test_trap_14_webhooks_come_after_all_that_does_not_depend_on_one(
+@pytest.mark.case("trap-14")
+def test_webhooks_come_after_all_objects_that_do_not_depend_on_one(
     manifests: list[dict[str, Any]], expected: dict[str, set[str]]
 ) -> None:
     order = ObjectOrder.of(manifests)
@@ -252,7 +253,8 @@ def test_trap_14_webhooks_come_after_all_that_does_not_depend_on_one(
     check_order(manifests)
 
 
-def test_trap_14_two_webhooks_that_depend_on_each_other_are_a_cycle() -> None:
+@pytest.mark.case("trap-14")
+def test_mutually_dependent_webhooks_are_cycle() -> None:
     with pytest.raises(GraphError, match=r"a cycle, each comes after the next: .*first .*second"):
         check_order([webhook("first", depends_on=ON_SECOND), webhook("second", "Mutating", ON_FIRST), custom("a")])
 
@@ -331,7 +333,8 @@ ANSWERING = workload("answering", {"app": "hook", "tier": "x"})
         ("text", [ANSWERING], {"answering": "applied"}),
     ],
 )  # fmt: skip
-def test_trap_14_webhooks_wait_until_who_answers_them_is_ready(selector: Any, others: Any, expected: Any) -> None:
+@pytest.mark.case("trap-14")
+def test_webhook_waits_until_its_backend_is_ready(selector: Any, others: Any, expected: Any) -> None:
     manifest = answered_webhook(HOOK)
     assert needs(manifest, selecting(selector), *others) == {"hook": "applied"} | expected
 
@@ -345,11 +348,12 @@ def test_trap_14_webhooks_wait_until_who_answers_them_is_ready(selector: Any, ot
         pytest.param([{"clientConfig": "x"}], "applied", id="odd"),
     ],
 )
-def test_a_failure_elsewhere_holds_back_only_webhooks_that_nobody_is_known_to_answer(webhooks: Any, need: str) -> None:
+def test_unrelated_failure_blocks_only_webhooks_with_unknown_backend(webhooks: Any, need: str) -> None:
     assert needs(answered_webhook(*webhooks), selecting({"app": "hook"}), ANSWERING, custom("a"))["a"] == need
 
 
-def test_trap_16_an_api_waits_for_who_answers_it_and_its_objects_wait_for_the_api() -> None:
+@pytest.mark.case("trap-16")
+def test_apiservice_waits_for_backend_and_its_objects_wait_for_apiservice() -> None:
     service = {"namespace": "web", "name": "hook"}
     others = [selecting({"app": "hook"}), ANSWERING]
     assert needs(aggregated(service), *others) == {"hook": "applied", "answering": "ready"}
@@ -368,7 +372,7 @@ def test_trap_16_an_api_waits_for_who_answers_it_and_its_objects_wait_for_the_ap
         ("text", {"things.x.io": "applied"}),
     ],
 )
-def test_custom_resources_wait_for_their_kind_and_for_who_converts_it(conversion: Any, expected: Any) -> None:
+def test_custom_resources_wait_for_crd_and_conversion_webhook(conversion: Any, expected: Any) -> None:
     others = [definition(conversion), selecting({"app": "hook"}), ANSWERING]
     assert needs(custom("a"), *others) == expected
 
@@ -384,7 +388,9 @@ def test_custom_resources_wait_for_their_kind_and_for_who_converts_it(conversion
         ("sa", "sa", set()),
     ],
 )
-def test_rights_come_before_the_pods_that_use_them(subject: Any, account: Any, expected: set[str]) -> None:
+def test_bindings_come_before_pods_that_use_their_service_account(
+    subject: Any, account: Any, expected: set[str]
+) -> None:
     for kind, namespace in (("RoleBinding", "web"), ("ClusterRoleBinding", "")):
         bound = binding({"kind": "ClusterRole", "name": "cluster-role"}, kind) | {"subjects": [subject]}
         wanted = expected if namespace or (isinstance(subject, dict) and "namespace" in subject) else set()
@@ -400,12 +406,12 @@ def test_rights_come_before_the_pods_that_use_them(subject: Any, account: Any, e
         ("Opaque", {"kubernetes.io/service-account.name": "sa"}, {"web"}),
     ],
 )
-def test_the_token_of_an_account_comes_after_it(kind: str, annotations: Any, expected: set[str]) -> None:
+def test_token_secret_comes_after_its_service_account(kind: str, annotations: Any, expected: set[str]) -> None:
     metadata = {"name": "token", "namespace": "web", "annotations": annotations}
     assert blockers({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind}) == expected
 
 
-def test_autoscalers_come_after_their_target_and_claims_after_their_class() -> None:
+def test_hpa_comes_after_target_and_pvc_after_storage_class() -> None:
     metadata = {"name": "hpa", "namespace": "web"}
     target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "answering"}
     scaler = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata}
@@ -420,7 +426,7 @@ def test_depends_on_waits_until_ready() -> None:
     assert needs(workload("d", depends_on="apps/Deployment/web/answering"), ANSWERING) == {"answering": "ready"}
 
 
-def test_the_annotation_wins_over_what_the_objects_say_with_a_warning() -> None:
+def test_depends_on_overrides_inferred_order_with_warning() -> None:
     on_webhook = f"{ADMISSION}/ValidatingWebhookConfiguration//w"
     manifests = [
         answered_webhook(HOOK),
@@ -440,8 +446,8 @@ def test_the_annotation_wins_over_what_the_objects_say_with_a_warning() -> None:
     check_order(manifests)
 
 
-def test_of_a_longer_cycle_the_weakest_of_what_the_objects_say_is_given_up() -> None:
-    """Account, then binding, then pods; the annotation puts the account after them."""
+def test_breaks_cycle_at_weakest_inferred_edge() -> None:
+    """The pods need the ServiceAccount, but the annotation orders it after them."""
     annotations = {"rendimiento.ai/depends-on": "apps/Deployment/web/d"}
     metadata = {"name": "sa", "namespace": "web", "annotations": annotations}
     account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}
@@ -450,8 +456,8 @@ def test_of_a_longer_cycle_the_weakest_of_what_the_objects_say_is_given_up() -> 
     assert order.layers(order.edges) == {key_of(workload("d")): 1, key_of(account): 2}
 
 
-def test_what_only_objects_say_and_closes_a_cycle_is_given_up_too() -> None:
-    """An API that claims the group of the Deployment that answers it."""
+def test_breaks_cycle_of_inferred_edges_with_warning() -> None:
+    """The APIService claims the API group of its own backend Deployment."""
     odd = aggregated({"namespace": "web", "name": "hook"})
     odd["spec"]["group"] = "apps"
     order = ObjectOrder.of([odd, selecting({"app": "hook"}), ANSWERING])
@@ -459,7 +465,7 @@ def test_what_only_objects_say_and_closes_a_cycle_is_given_up_too() -> None:
     assert "they need each other" in texts[0]
 
 
-def test_a_cycle_of_annotations_names_both_ends() -> None:
+def test_depends_on_cycle_error_names_both_objects() -> None:
     one = workload("one", depends_on="apps/Deployment/web/two")
     two = workload("two", depends_on="apps/Deployment/web/one", serviceAccountName="sa")
     with pytest.raises(GraphError) as caught:
@@ -470,7 +476,7 @@ def test_a_cycle_of_annotations_names_both_ends() -> None:
     )
 
 
-def test_namespaces_and_kinds_can_not_depend_on_what_comes_after_them() -> None:
+def test_crd_may_depend_on_namespace_but_not_on_workload() -> None:
     late = definition({}) | {"metadata": {"name": "things.x.io"}}
     late["metadata"]["annotations"] = {"rendimiento.ai/depends-on": "apps/Deployment/web/answering"}
     with pytest.raises(
@@ -484,15 +490,15 @@ def test_namespaces_and_kinds_can_not_depend_on_what_comes_after_them() -> None:
     assert layers == {"web": 1, "things.x.io": 2, "a": 3, "answering": 3}
 
 
-def test_what_an_object_can_not_do_without() -> None:
+def test_needs_reports_prerequisites_of_object() -> None:
     manifest = deployment({"serviceAccountName": "sa"})
     order, workload = ObjectOrder.of([*WALK, manifest]), key_of(manifest)
     assert [name for name, key in OTHERS.items() if order.needs(workload, key)] == ["web", "sa"]
     assert not order.needs(OTHERS["sa"], workload)
 
 
-def test_layers_of_a_part_of_the_objects() -> None:
-    """What is not to be applied takes no layer."""
+def test_layers_count_only_selected_objects() -> None:
+    """Objects that are not applied occupy no layer."""
     database = workload("database")
     core = workload("core", depends_on="apps/Deployment/web/database")
     order = ObjectOrder.of([core, database, workload("portal", depends_on="apps/Deployment/web/core")])
@@ -502,16 +508,15 @@ def test_layers_of_a_part_of_the_objects() -> None:
     assert sorted(order.layers(part).values()) == [1, 2]
 
 
-def test_thousands_of_objects_are_put_in_order_quickly() -> None:
+def test_orders_thousands_of_objects_without_hanging() -> None:
     manifests = [webhook(f"w{number}") for number in range(20)] + [custom(f"c{number}") for number in range(2000)]
     manifests += [workload(f"d{number}", {"app": str(number)}) for number in range(500)]
-    started = time.monotonic()
-    order = ObjectOrder.of(manifests)
-    assert set(order.layers(order.edges).values()) == {1, 2}
-    assert time.monotonic() - started < 10
+    with that_ends():
+        order = ObjectOrder.of(manifests)
+        assert set(order.layers(order.edges).values()) == {1, 2}
 
 
-def test_ranks_put_what_intercepts_others_last() -> None:
+def test_ranks_namespaces_first_and_webhooks_last() -> None:
     admission = "admissionregistration.k8s.io"
     keys = [
         ObjectKey(admission, "ValidatingWebhookConfiguration", "", "a"),

@@ -1,4 +1,4 @@
-"""Who is converged, who is skipped, and what every add-on's outcome says after PLAN."""
+"""Tests for choosing the add-ons to converge or skip after planning."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.outcome import Outcome
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.queue import Queue, queue
-from tests.unit.steps.made_run import FACTS, WAITS, MadeRun, config, inventory, item, synced
+from tests.support.fake_run import FACTS, WAITS, FakeRun, config, inventory, item, synced
 
 SAME = item("a", owner="app", facts=replace(FACTS, resource_version="8"))
 CHANGED = item("a", "update", owner="app")
@@ -22,7 +22,7 @@ HAS_A = inventory(a="applied")
 PAUSED = {"rendimiento.ai/paused": "true", "rendimiento.ai/paused-reason": "storm"}
 ADOPTION = "already in the cluster and not this add-on's: ConfigMap web/a. Set adopt: true to take them over"
 
-# What there is, whether it is converged, phase and message of the outcome.
+# Case name, add-on, whether it is converged, and the phase and message of the outcome.
 CASES: list[tuple[str, dict[str, Any], bool, str, str]] = [
     ("nothing to do", {"items": [SAME], "status": synced(objects=HAS_A)}, False, "", ""),
     ("a change", {"items": [CHANGED], "status": synced(objects=HAS_A)}, True, "", ""),
@@ -66,7 +66,9 @@ CASES: list[tuple[str, dict[str, Any], bool, str, str]] = [
 @pytest.mark.parametrize(
     ("made", "due", "phase", "message"), [case[1:] for case in CASES], ids=[case[0] for case in CASES]
 )
-def test_queue(run: MadeRun, made: dict[str, Any], due: bool, phase: str, message: str) -> None:
+def test_queue_decides_convergence_phase_and_message(
+    run: FakeRun, made: dict[str, Any], due: bool, phase: str, message: str
+) -> None:
     session = run.add("app", **made).session
     assert queue(session) == Queue(["app"] if due else [], {})
     outcome = session.directory.outcome("app")
@@ -74,7 +76,7 @@ def test_queue(run: MadeRun, made: dict[str, Any], due: bool, phase: str, messag
     assert outcome.error == (message if phase == "Error" else "")
 
 
-def test_facts_of_the_plan_are_in_the_outcome(run: MadeRun) -> None:
+def test_queue_copies_plan_counts_to_outcome(run: FakeRun) -> None:
     items: list[PlanItem] = [CHANGED, item("b", "keep", reason="protected"), item("c"), item("d", "update", "unknown")]
     session = run.add("app", items=items, status=synced()).session
     queue(session)
@@ -83,26 +85,26 @@ def test_facts_of_the_plan_are_in_the_outcome(run: MadeRun) -> None:
     assert (outcome.unknown, outcome.pending, [one.reason for one in outcome.kept]) == (1, True, ["protected"])
 
 
-def test_nothing_is_pending_on_a_suspended_add_on(run: MadeRun) -> None:
+def test_suspended_addon_has_no_pending_changes(run: FakeRun) -> None:
     session = run.add("app", items=[CHANGED], suspend=True).session
     queue(session)
     assert session.directory.outcome("app").pending is False
 
 
-def test_an_error_of_render_or_plan_is_kept(run: MadeRun) -> None:
+def test_queue_keeps_render_or_plan_error(run: FakeRun) -> None:
     run.add("app", objects=None, status=synced()).outcome(Outcome("app", phase="Error", error="add-on app: bad YAML"))
     session = run.session
     assert queue(session).converge == ["app"]
     assert session.directory.outcome("app").message == "add-on app: bad YAML"
 
 
-def test_a_long_message_is_recorded_once(run: MadeRun) -> None:
+def test_truncated_status_message_does_not_requeue_addon(run: FakeRun) -> None:
     text = "x" * 5000
     run.add("app", status=synced(phase="Error", message=text[:2000])).outcome(Outcome("app", phase="Error", error=text))
     assert queue(run.session) == Queue()
 
 
-def test_a_preview_that_may_not_look_is_no_error(run: MadeRun) -> None:
+def test_unverifiable_object_is_not_error_in_check_mode(run: FakeRun) -> None:
     run.info.check = True
     run.add("app", items=[UNKNOWN], status=synced()).add("bad", items=[UNKNOWN, item("b", "blocked", reason="refused")])
     session = run.session
@@ -114,7 +116,7 @@ def test_a_preview_that_may_not_look_is_no_error(run: MadeRun) -> None:
     ]
 
 
-def test_order_and_who_is_skipped(run: MadeRun) -> None:
+def test_queue_orders_addons_and_skips_dependents_of_failures(run: FakeRun) -> None:
     changed = [item("x", "create")]
     run.add("operator", items=[BLOCKED]).add("db", items=changed, dependsOn=["operator"])
     run.add("app", items=changed, dependsOn=["db"]).add("free", items=changed)
@@ -131,14 +133,14 @@ def test_order_and_who_is_skipped(run: MadeRun) -> None:
 
 
 @pytest.mark.parametrize("phase", ["Error", "Blocked", "OutOfSync", "Suspended", "Pending"])
-def test_how_the_last_run_ended_skips_nobody(run: MadeRun, phase: str) -> None:
+def test_phase_of_previous_run_skips_no_addon(run: FakeRun, phase: str) -> None:
     run.add("operator", items=[item("a", "create")], status=synced(phase=phase, message="of the last run"))
     run.add("db", items=[item("b", "create")], dependsOn=["operator"])
     assert queue(run.session) == Queue(["operator", "db"], {})
     assert {run.directory.outcome(name).phase for name in ("operator", "db")} == {""}
 
 
-def test_two_broken_files_of_one_add_on_are_one_error(run: MadeRun) -> None:
+def test_two_invalid_files_of_one_addon_are_one_error(run: FakeRun) -> None:
     run.add_invalid("app", "a.yaml: is broken", "a.yaml").add_invalid("app", "b.yaml: too", "b.yaml")
     run.add_invalid("", "c.yaml: has no name", "c.yaml").add_record("app", synced())
     session = run.session
@@ -146,12 +148,12 @@ def test_two_broken_files_of_one_add_on_are_one_error(run: MadeRun) -> None:
     assert session.directory.outcome("app").error == "a.yaml: is broken; b.yaml: too"
 
 
-def test_an_invalid_definition_is_recorded_once_and_only_with_a_record(run: MadeRun) -> None:
+def test_invalid_definition_is_not_queued_if_recorded_or_without_addon_resource(run: FakeRun) -> None:
     run.add_invalid("app").add_invalid("new").add_record("app", synced(phase="Error", message="is broken"))
     assert queue(run.session) == Queue()
 
 
-def test_claims_are_settled_before_gates(run: MadeRun) -> None:
+def test_ownership_conflicts_are_resolved_before_gates(run: FakeRun) -> None:
     run.add("app", items=[item("a", "create")], objects=[config("a")], status=synced())
     run.add("other", items=[item("a", "create")], objects=[config("a")], status=synced())
     session = run.session

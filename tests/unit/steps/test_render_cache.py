@@ -1,4 +1,4 @@
-"""When a render is found again, and when it has to be made."""
+"""Tests for the render cache."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ WITH_Y = EMPTY.with_kinds(["y/v1"])
 
 @dataclass
 class Chart:
-    """Stands for a source: it asks for both kinds, and brings Y where X is served. ``made`` counts its renders."""
+    """A fake source that checks for x/v1 and y/v1. With ``brings``, it provides y/v1 if x/v1 is served."""
 
     cache: CacheFolder
     keep: bool = True
@@ -32,7 +32,7 @@ class Chart:
     made: list[ClusterFacts] = field(default_factory=list)
 
     def on(self, cluster: ClusterFacts, values: Any = None) -> dict[str, Any]:
-        """What is rendered for a cluster, found or made."""
+        """Return the cached or new render for a cluster."""
 
         def render() -> Rendered:
             self.made.append(cluster)
@@ -58,7 +58,7 @@ def cache(tmp_path: Path) -> CacheFolder:
     return CacheFolder.open(str(tmp_path / "cache"))
 
 
-def test_equal_inputs_and_answers_are_rendered_once(cache: CacheFolder) -> None:
+def test_renders_once_for_equal_inputs_and_capabilities(cache: CacheFolder) -> None:
     chart = Chart(cache)
     for cluster, values, made in (
         (EMPTY, 1, 1), (EMPTY, 1, 1), (EMPTY.with_kinds(["z/v1"]), 1, 1), (EMPTY, 2, 2), (WITH_X, 1, 3), (EMPTY, 1, 3)
@@ -67,15 +67,15 @@ def test_equal_inputs_and_answers_are_rendered_once(cache: CacheFolder) -> None:
         assert len(chart.made) == made
 
 
-def test_own_kinds_make_no_difference_later(cache: CacheFolder) -> None:
+def test_installing_own_crds_does_not_invalidate_cached_render(cache: CacheFolder) -> None:
     chart = Chart(cache, brings=True)
     first = chart.on(WITH_X)
     assert chart.on(WITH_X.with_kinds(["y/v1"])) == first
     assert len(chart.made) == 1
 
 
-def test_what_another_cluster_asked_is_no_answer_here(cache: CacheFolder) -> None:
-    """What a chart brings depends on the cluster, and clusters share a cache."""
+def test_cached_render_is_not_reused_for_different_capabilities(cache: CacheFolder) -> None:
+    """The CRDs that a chart provides depend on the cluster, and clusters share a cache."""
     chart = Chart(cache, brings=True)
     assert chart.on(WITH_Y) == {"served": ["y/v1"]}
     assert chart.on(WITH_X) == {"served": ["x/v1", "y/v1"]}
@@ -86,7 +86,7 @@ OTHER = [SourceObject({"served": "made up"}, "a.yaml")]
 
 
 @pytest.mark.parametrize("what", [{"keep": False}, {"connected": True}, {"second": OTHER}])
-def test_what_may_be_another_thing_tomorrow_is_not_kept(cache: CacheFolder, what: dict[str, Any]) -> None:
+def test_does_not_cache_connected_generated_or_uncacheable_render(cache: CacheFolder, what: dict[str, Any]) -> None:
     chart = Chart(cache, **what)
     chart.on(EMPTY)
     chart.on(EMPTY)
@@ -95,7 +95,7 @@ def test_what_may_be_another_thing_tomorrow_is_not_kept(cache: CacheFolder, what
 
 
 @pytest.mark.parametrize("damage", [b"", b"[1]", b"null", b"{"])
-def test_an_entry_that_makes_no_sense_is_made_again(cache: CacheFolder, damage: bytes) -> None:
+def test_renders_again_when_cache_entry_is_corrupt(cache: CacheFolder, damage: bytes) -> None:
     chart = Chart(cache)
     first = chart.on(EMPTY)
     for area in ("asked", "renders"):

@@ -1,4 +1,4 @@
-"""What a record's status becomes: news and nothing else, bounded, and without forgetting what others wrote."""
+"""Tests for computing the status of an Addon resource."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects i
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.outcome import ObjectResult, Outcome
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem, Takeover, YieldedField
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.status import status_after
-from tests.unit.steps.made_run import COMMIT, FACTS, MadeRun, inventory, item, key, synced
+from tests.support.fake_run import COMMIT, FACTS, FakeRun, inventory, item, key, synced
 
 SAME = item("a", owner="app", facts=FACTS)
 HAS_A = inventory(a="applied")
@@ -29,28 +29,28 @@ SETTLED = synced(
 )
 
 
-def after(run: MadeRun, outcome: Outcome) -> dict[str, Any]:
+def after(run: FakeRun, outcome: Outcome) -> dict[str, Any]:
     return status_after(run.session, "app", outcome)
 
 
 def conditions(status: dict[str, Any]) -> dict[str, tuple[str, bool]]:
-    """State by type, and whether its time moved."""
+    """Return the status of each condition type and whether its transition time changed."""
     return {one["type"]: (one["status"], one["lastTransitionTime"] != "before") for one in status["conditions"]}
 
 
-def test_a_run_without_news_writes_nothing(run: MadeRun) -> None:
+def test_unchanged_status_is_not_written(run: FakeRun) -> None:
     run.add("app", items=[SAME], status=SETTLED)
     assert after(run, Outcome("app", phase="Synced")) == {}
 
 
-def test_only_what_changed_is_written_and_the_time_goes_with_it(run: MadeRun) -> None:
+def test_writes_only_changed_status_fields_and_timestamp(run: FakeRun) -> None:
     run.add("app", items=[SAME], status={**SETTLED, "renderKey": "old"})
     changes = after(run, Outcome("app", phase="Synced"))
     assert set(changes) == {"renderKey", "lastSynced"}
     assert changes["renderKey"] == "render key"
 
 
-def test_a_first_sync(run: MadeRun) -> None:
+def test_first_sync_writes_full_status(run: FakeRun) -> None:
     run.add("app", items=[SAME], status={}, spec={"syncRequest": 5}, plan={"sync_request": 4})
     changes = after(run, Outcome("app", phase="Synced", healthy=True))
     facts = [
@@ -71,13 +71,15 @@ def test_a_first_sync(run: MadeRun) -> None:
         (Outcome("app", phase="Error"), {"Synced": "False", "Healthy": "True", "Ready": "False"}),
         (Outcome("app", phase="Blocked"), {"Synced": "False", "Healthy": "True", "Ready": "False"}),
         (Outcome("app", phase="Suspended"), {"Synced": "True", "Healthy": "True", "Ready": "True"}),
-        # Applied to the end, then not ready: synced but not healthy.
+        # Fully applied but not ready: synced but not healthy.
         (Outcome("app", phase="Error", healthy=False), {"Synced": "True", "Healthy": "False", "Ready": "False"}),
         (Outcome("app", phase="Error", healthy=False, planned={"create": 1}),
          {"Synced": "False", "Healthy": "False", "Ready": "False"}),
     ],
 )  # fmt: skip
-def test_conditions_move_only_when_their_state_does(run: MadeRun, outcome: Outcome, expected: dict[str, str]) -> None:
+def test_transition_time_changes_only_with_condition_status(
+    run: FakeRun, outcome: Outcome, expected: dict[str, str]
+) -> None:
     run.add("app", items=[SAME], status=SETTLED)
     states = conditions({**SETTLED, **after(run, outcome)})
     assert states == {kind: (state, state != "True") for kind, state in expected.items()}
@@ -93,15 +95,15 @@ def test_conditions_move_only_when_their_state_does(run: MadeRun, outcome: Outco
     ],
     ids=["never-began", "still-being-deleted", "deleted", "was-gone-already"],
 )
-def test_unready_is_synced_only_when_what_left_the_source_is_gone(
-    run: MadeRun, pruned: list[ObjectResult], gone: list[ObjectKey], expected: str
+def test_unready_addon_is_synced_only_when_pruned_objects_are_gone(
+    run: FakeRun, pruned: list[ObjectResult], gone: list[ObjectKey], expected: str
 ) -> None:
     run.serves().add("app", items=[SAME, item("left", "prune", owner="app", uid="left")], status=SETTLED)
     changes = after(run, Outcome("app", phase="Error", healthy=False, pruned=pruned, gone=gone))
     assert conditions({**SETTLED, **changes})["Synced"][0] == expected
 
 
-def test_conditions_without_a_past(run: MadeRun) -> None:
+def test_conditions_are_unknown_for_new_suspended_addon(run: FakeRun) -> None:
     run.add("app", status={})
     states = conditions(after(run, Outcome("app", phase="Suspended")))
     assert {kind: state for kind, (state, _moved) in states.items()} == {
@@ -111,7 +113,7 @@ def test_conditions_without_a_past(run: MadeRun) -> None:
     }
 
 
-def test_conditions_of_others_stay(run: MadeRun) -> None:
+def test_keeps_conditions_of_other_writers(run: FakeRun) -> None:
     foreign = {"type": "Reviewed", "status": "True", "by": "somebody"}
     status = {**SETTLED, "conditions": [foreign, *SETTLED["conditions"]]}
     run.add("app", items=[SAME], status=status)
@@ -125,36 +127,36 @@ def test_conditions_of_others_stay(run: MadeRun) -> None:
 @pytest.mark.parametrize(
     ("outcome", "items", "objects"),
     [
-        # Nothing was written, so nothing is known better than before.
+        # Nothing was applied, so the inventory does not change.
         (Outcome("app", phase="Blocked"), [item("a", "update"), item("b", "create")], None),
         (Outcome("app", phase="Error"), [item("a", "update")], None),
-        # Written ahead, then failed: what may exist stays.
+        # The inventory was written ahead and the apply failed. Objects that may exist stay in it.
         (Outcome("app", phase="Error", inventory_ahead=True), [item("a", "update")], None),
         (Outcome("app", phase="Error", inventory_ahead=True), [item("a", "keep", kept_as="retained")], "retained"),
         (Outcome("app", phase="Synced"), [item("a", "keep", kept_as="stale")], "stale"),
     ],
 )
-def test_the_inventory_moves_only_with_the_objects(
-    run: MadeRun, outcome: Outcome, items: list[PlanItem], objects: str | None
+def test_inventory_is_unchanged_unless_objects_changed_state(
+    run: FakeRun, outcome: Outcome, items: list[PlanItem], objects: str | None
 ) -> None:
     run.add("app", items=items, status=SETTLED)
     changes = after(run, outcome)
     assert changes.get("objects") == (inventory(a=objects) if objects else None)  # type: ignore[arg-type]
 
 
-def test_what_was_only_checked_is_recorded_with_the_rest(run: MadeRun) -> None:
+def test_records_verified_objects_together_with_other_changes(run: FakeRun) -> None:
     newer = replace(FACTS, resource_version="8")
     run.add("app", items=[replace(SAME, facts=newer)], status={**SETTLED, "renderKey": "old"})
     assert after(run, Outcome("app", phase="Synced"))["objects"] == inventory(newer, a="applied")
 
 
-def test_an_add_on_that_was_not_planned_keeps_what_it_had(run: MadeRun) -> None:
+def test_unplanned_addon_keeps_inventory_and_digests(run: FakeRun) -> None:
     run.add("app", objects=None, status=SETTLED)
     changes = after(run, Outcome("app", phase="Error", message="add-on app: bad YAML", error="add-on app: bad YAML"))
     assert set(changes) == {"phase", "message", "conditions", "history", "lastSynced"}
 
 
-def test_a_preview_says_what_waits(run: MadeRun) -> None:
+def test_status_preview_lists_pending_changes(run: FakeRun) -> None:
     items = [
         item("a", "update", owner="", before="a: 1\n", after="a: 2\n"),
         item("b", "blocked", "unknown", reason="no right"),
@@ -172,7 +174,7 @@ def test_a_preview_says_what_waits(run: MadeRun) -> None:
     }
 
 
-def test_a_preview_says_whose_fields_it_takes_and_leaves(run: MadeRun) -> None:
+def test_status_preview_lists_field_ownership_changes(run: FakeRun) -> None:
     made = item(
         "a",
         "update",
@@ -190,7 +192,7 @@ def test_a_preview_says_whose_fields_it_takes_and_leaves(run: MadeRun) -> None:
     assert len(entry["reason"]) == 2000
 
 
-def test_of_many_changes_a_preview_has_those_that_matter_most(run: MadeRun) -> None:
+def test_truncated_status_preview_keeps_prunes(run: FakeRun) -> None:
     items = [*(item(f"o{number}", "create") for number in range(150)), item("left", "prune", owner="app")]
     run.add("app", items=items, status=SETTLED)
     preview = after(run, Outcome("app", phase="OutOfSync"))["preview"]
@@ -202,7 +204,7 @@ def test_of_many_changes_a_preview_has_those_that_matter_most(run: MadeRun) -> N
 
 
 @pytest.mark.parametrize(("count", "lines", "shown"), [(150, 1, 100), (100, 400, 73), (1, 100_000, 1)])
-def test_a_preview_is_bounded_and_says_what_was_cut(run: MadeRun, count: int, lines: int, shown: int) -> None:
+def test_status_preview_is_bounded_and_reports_truncation(run: FakeRun, count: int, lines: int, shown: int) -> None:
     text = "\n".join(f"line {number}" for number in range(lines)) + "\n"
     run.add("app", items=[item(f"o{number}", "create", after=text) for number in range(count)], status=SETTLED)
     preview = after(run, Outcome("app", phase="OutOfSync"))["preview"]
@@ -213,7 +215,7 @@ def test_a_preview_is_bounded_and_says_what_was_cut(run: MadeRun, count: int, li
     assert len(json.dumps(preview)) < 260_000
 
 
-def test_messages_are_bounded(run: MadeRun) -> None:
+def test_status_messages_are_truncated(run: FakeRun) -> None:
     run.add("app", status=SETTLED)
     changes = after(run, Outcome("app", phase="Error", message="x" * 5000))
     assert len(changes["message"]) == 2000

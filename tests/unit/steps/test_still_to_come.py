@@ -1,4 +1,4 @@
-"""Which refusals of the API server are only for want of what comes before the object in the same run."""
+"""Tests for detecting dry-run failures caused by a prerequisite that the same run creates."""
 
 from __future__ import annotations
 
@@ -41,6 +41,6 @@ def refusal(code: int, message: str, name: str = "one") -> ApiError:
         (refusal(422, "spec.roleRef: Required value"), None),
     ],
 )  # fmt: skip
-def test_what_is_lacking_is_named(error: ApiError, expected: ObjectKey | None) -> None:
+def test_identifies_prerequisite_behind_dry_run_failure(error: ApiError, expected: ObjectKey | None) -> None:
     assert lacking(error, EVERYTHING) == expected
     assert lacking(error, [edge for edge in EVERYTHING if edge.key != expected]) is None

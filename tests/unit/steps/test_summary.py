@@ -1,4 +1,4 @@
-"""The end of a run: the table, the summary file, and what fails the play."""
+"""Tests for the summary table, the output files and the result of a run."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan impo
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan_document_schema import PLAN_DOCUMENT_SCHEMA
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.review_files import ReviewFiles
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.summary import FAIL_ON, Summary, summarise
-from tests.unit.steps.made_run import FACTS, MadeRun, item, key, synced
+from tests.support.fake_run import FACTS, FakeRun, item, key, synced
 
 BELOW = ". The summary above says why"
 
 
-def summary(run: MadeRun, *fail_on: str, file: str = "", keep: bool = True, **files: Any) -> Summary:
+def summary(run: FakeRun, *fail_on: str, file: str = "", keep: bool = True, **files: Any) -> Summary:
     return summarise(run.session, list(fail_on), file, keep, ReviewFiles(**files))
 
 
@@ -32,7 +32,7 @@ def applied(*actions: str) -> list[AppliedObject]:
     return [AppliedObject(key(f"o{number}"), "v1", action, FACTS) for number, action in enumerate(actions)]
 
 
-def test_the_table_of_a_run(run: MadeRun) -> None:
+def test_summary_table_lists_counts_and_reasons(run: FakeRun) -> None:
     run.add("app").add("database")
     run.outcome(Outcome("app", phase="Synced", applied=applied("create", "create", "update", "replace", "adopt"),
                         planned={"unchanged": 12, "create": 9}, pruned=[ObjectResult(key("x"))],
@@ -47,7 +47,7 @@ def test_the_table_of_a_run(run: MadeRun) -> None:
     assert made.addons["app"]["kept_objects"] == ["ConfigMap web/data: protected"]
 
 
-def test_a_preview_counts_what_is_planned(run: MadeRun) -> None:
+def test_check_mode_summary_counts_planned_actions(run: FakeRun) -> None:
     run.info.check = True
     run.add("app", status=synced())
     planned = {
@@ -74,7 +74,9 @@ def test_a_preview_counts_what_is_planned(run: MadeRun) -> None:
         ([item("a")], True, ""),
     ],
 )  # fmt: skip
-def test_a_preview_tells_what_must_not_be_missed(run: MadeRun, items: list[PlanItem], check: bool, why: str) -> None:
+def test_check_mode_summary_highlights_deletions_and_unverified_objects(
+    run: FakeRun, items: list[PlanItem], check: bool, why: str
+) -> None:
     run.info.check = check
     run.add("app", items=items)
     outcome = Outcome("app")
@@ -102,13 +104,13 @@ def test_a_preview_tells_what_must_not_be_missed(run: MadeRun, items: list[PlanI
         (Outcome("app", phase="Error", error="e", kept=[ObjectResult(key("a"), "r")]), "Error", "e"),
     ],
 )  # fmt: skip
-def test_why(run: MadeRun, outcome: Outcome, phase: str, why: str) -> None:
+def test_summary_reports_phase_and_reason(run: FakeRun, outcome: Outcome, phase: str, why: str) -> None:
     run.add("app", status=synced(phase="OutOfSync"))
     facts = summary(run.outcome(outcome)).addons["app"]
     assert (facts["phase"], facts["why"]) == (phase, why)
 
 
-def test_a_long_reason_stands_whole_below_the_table(run: MadeRun) -> None:
+def test_long_reason_is_printed_in_full_below_table(run: FakeRun) -> None:
     text = " ".join(["word"] * 60)
     run.add("app").add("b").outcome(Outcome("app", phase="Error", error=text))
     table = summary(run).table
@@ -117,7 +119,7 @@ def test_a_long_reason_stands_whole_below_the_table(run: MadeRun) -> None:
     assert table[3:] == [f"app: {text}"]
 
 
-def test_add_ons_of_every_kind_are_in_it_once(run: MadeRun) -> None:
+def test_summary_lists_valid_invalid_and_removed_addons_once(run: FakeRun) -> None:
     run.add("app").add("left-out", here=False).add_invalid("broken").add_invalid("broken").add_invalid(
         "", "x.yaml: bad"
     )
@@ -128,7 +130,7 @@ def test_add_ons_of_every_kind_are_in_it_once(run: MadeRun) -> None:
     assert made.table[-2:] == ["x.yaml: bad", "warning: uncommitted changes"]
 
 
-def test_a_run_without_add_ons(run: MadeRun) -> None:
+def test_run_without_addons_succeeds(run: FakeRun) -> None:
     assert summary(run, *FAIL_ON) == Summary({}, ["no add-ons"], "")
 
 
@@ -149,27 +151,29 @@ def test_a_run_without_add_ons(run: MadeRun) -> None:
         (Outcome("app", phase="Synced", unrecorded="u"), [], "app could not be recorded"),
     ],
 )
-def test_what_fails_the_play(run: MadeRun, outcome: Outcome, fail_on: list[str], failure: str) -> None:
+def test_fail_on_selects_outcomes_that_fail_play(
+    run: FakeRun, outcome: Outcome, fail_on: list[str], failure: str
+) -> None:
     run.add("app").outcome(outcome)
     assert summary(run, *fail_on).failure == (failure + BELOW if failure else "")
 
 
 @pytest.mark.parametrize("phase", ["Error", "Blocked", "OutOfSync"])
-def test_how_the_last_run_ended_does_not_fail_this_one(run: MadeRun, phase: str) -> None:
+def test_phase_of_previous_run_does_not_fail_play(run: FakeRun, phase: str) -> None:
     run.info.check = True
     run.add("app", status=synced(phase=phase)).outcome(Outcome("app", planned={"unchanged": 1}))
     made = summary(run, *FAIL_ON)
     assert (made.failure, made.addons["app"]["phase"]) == ("", phase)
 
 
-def test_several_failures_and_files_without_a_name(run: MadeRun) -> None:
+def test_failure_lists_all_failed_addons_and_unnamed_files(run: FakeRun) -> None:
     run.add("app").add("b").add_invalid("", "x.yaml: bad")
     run.outcome(Outcome("app", phase="Error")).outcome(Outcome("b", phase="Error"))
     assert summary(run, "Error").failure == f"app is Error; b is Error; x.yaml: bad{BELOW}"
     assert summary(run, "Blocked").failure == ""
 
 
-def test_the_summary_file(run: MadeRun, tmp_path: Path) -> None:
+def test_writes_private_summary_file(run: FakeRun, tmp_path: Path) -> None:
     path = tmp_path / "summary.json"
     made = summary(run.add("app").outcome(Outcome("app", phase="Synced")), file=str(path))
     content: dict[str, Any] = json.loads(path.read_text())
@@ -177,15 +181,15 @@ def test_the_summary_file(run: MadeRun, tmp_path: Path) -> None:
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_a_summary_file_that_can_not_be_written_fails_the_run_and_hides_nothing(run: MadeRun, tmp_path: Path) -> None:
+def test_unwritable_summary_file_fails_run_but_keeps_summary(run: FakeRun, tmp_path: Path) -> None:
     path = tmp_path / "no/such/folder/summary.json"
     made = summary(run.add("app").outcome(Outcome("app", phase="Synced")), file=str(path), keep=False)
     assert made.failure == f"{path} can't be written (No such file or directory){BELOW}"
     assert (list(made.addons), run.directory.path.exists()) == (["app"], False)
 
 
-def planned(run: MadeRun) -> MadeRun:
-    """One add-on with changes, one that could not be rendered, and one whose definition left git."""
+def planned(run: FakeRun) -> FakeRun:
+    """Add one add-on with changes, one that failed to render, and one whose definition was removed."""
     run.add("app", items=[item("new", "create", after="a: 1\n"), item("same")]).add("broken", objects=None)
     run.info.removed.append("gone")
     outcome = Outcome("app")
@@ -195,7 +199,7 @@ def planned(run: MadeRun) -> MadeRun:
 
 
 @pytest.mark.parametrize("check", [True, False])
-def test_the_preview_file(run: MadeRun, tmp_path: Path, check: bool) -> None:
+def test_writes_private_preview_file(run: FakeRun, tmp_path: Path, check: bool) -> None:
     run.info.check = check
     path = tmp_path / "preview.md"
     summary(planned(run), preview=str(path), keep=False)
@@ -213,7 +217,7 @@ def test_the_preview_file(run: MadeRun, tmp_path: Path, check: bool) -> None:
 
 
 @pytest.mark.parametrize("check", [True, False])
-def test_the_plan_file(run: MadeRun, tmp_path: Path, check: bool) -> None:
+def test_writes_private_plan_file_matching_schema(run: FakeRun, tmp_path: Path, check: bool) -> None:
     run.info.check = check
     path = tmp_path / "plan.json"
     made = summary(planned(run), plan=str(path), keep=False)
@@ -229,7 +233,7 @@ def test_the_plan_file(run: MadeRun, tmp_path: Path, check: bool) -> None:
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_the_preview_file_keeps_to_its_size(run: MadeRun, tmp_path: Path) -> None:
+def test_preview_file_respects_size_limit(run: FakeRun, tmp_path: Path) -> None:
     run.add("app", items=[item(f"o{number}", "create", after="a: 1\n") for number in range(100)])
     sizes = {}
     for size in (600, 5000, 0):
@@ -238,7 +242,7 @@ def test_the_preview_file_keeps_to_its_size(run: MadeRun, tmp_path: Path) -> Non
     assert (sizes[600] <= 600, 600 < sizes[5000] <= 5000, sizes[0] > 5000) == (True, True, True)
 
 
-def test_a_preview_too_small_to_say_anything_is_refused(run: MadeRun, tmp_path: Path) -> None:
+def test_rejects_preview_size_below_minimum(run: FakeRun, tmp_path: Path) -> None:
     path = tmp_path / "preview.md"
     made = summary(planned(run), preview=str(path), preview_size=100)
     assert made.failure == f"{path} is not written: a preview takes 500 bytes or more, or 0 for no limit{BELOW}"
@@ -246,7 +250,7 @@ def test_a_preview_too_small_to_say_anything_is_refused(run: MadeRun, tmp_path: 
 
 
 @pytest.mark.parametrize("bad", ["file", "preview", "plan"])
-def test_a_file_that_can_not_be_written_hides_no_other(run: MadeRun, tmp_path: Path, bad: str) -> None:
+def test_unwritable_output_file_does_not_prevent_others(run: FakeRun, tmp_path: Path, bad: str) -> None:
     paths: dict[str, Any] = {name: str(tmp_path / name) for name in ("file", "preview", "plan")}
     paths[bad] = str(tmp_path / "no/such/folder" / bad)
     made = summary(planned(run), **paths)
@@ -256,12 +260,12 @@ def test_a_file_that_can_not_be_written_hides_no_other(run: MadeRun, tmp_path: P
 
 
 @pytest.mark.parametrize("keep", [True, False])
-def test_the_run_directory_goes_unless_it_is_kept(run: MadeRun, keep: bool) -> None:
+def test_removes_run_directory_unless_kept(run: FakeRun, keep: bool) -> None:
     summary(run.add("app"), keep=keep)
     assert run.directory.path.exists() is keep
 
 
-def test_nothing_of_it_does_anything_to_a_terminal(run: MadeRun) -> None:
+def test_summary_strips_terminal_control_characters(run: FakeRun) -> None:
     hostile = "\x1b[2J\u202e\n" + "x" * 5000
     run.add("app", status=synced(phase=f"Synced{hostile}")).add_invalid("", hostile)
     run.info.warnings.append(hostile)

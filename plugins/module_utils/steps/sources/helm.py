@@ -27,6 +27,7 @@ from ...programs.chart_files import chart_texts
 from ...programs.cluster_faults import unlisted, untold
 from ...programs.helm import ClusterFaultError, Connection, Helm, unanswered
 from ...programs.helm_errors import ChartRefusalError, warnings_of
+from ...programs.program import version_numbers
 from .charts import Chart, find_chart
 from .git_folder import committed_file, refuse_lfs_pointer
 from .source import Preparation, Rendered, SourceRequest, another_second, second_of
@@ -60,6 +61,8 @@ class HelmSource:
             )
         helm = Helm(request.tools.helm(), request.tools.cache, request.tools.work)
         values = list(_values_files(request))
+        # Check the version first: find_chart() may run helm to download the chart.
+        helm_version = helm.version()
         chart = find_chart(request, helm)
         inputs = {
             "chart": chart.identity,
@@ -67,9 +70,10 @@ class HelmSource:
             "release": request.definition.release_name,
             "namespace": request.definition.namespace,
             "cluster": request.cluster.version,
-            "helm": helm.version(),
+            "helm": helm_version,
         }
-        return Preparation(inputs, chart.revision, lambda: _render(request, helm, chart, values))
+        helm3 = version_numbers(helm_version) < (4,)
+        return Preparation(inputs, chart.revision, lambda: _render(request, helm, chart, values, helm3=helm3))
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,7 +117,7 @@ def _values(content: bytes, name: str) -> dict[str, Any]:
 # The render
 
 
-def _render(request: SourceRequest, helm: Helm, chart: Chart, values: list[_ValuesFile]) -> Rendered:
+def _render(request: SourceRequest, helm: Helm, chart: Chart, values: list[_ValuesFile], *, helm3: bool) -> Rendered:
     with tempfile.TemporaryDirectory(dir=request.tools.work) as work:
         folder = Path(work, "chart")
         folder.mkdir()
@@ -126,6 +130,7 @@ def _render(request: SourceRequest, helm: Helm, chart: Chart, values: list[_Valu
         texts = [*(text for _, text in files), *(file.content.decode("utf-8", "replace") for file in values)]
         made = _Render(
             helm=helm,
+            helm3=helm3,
             request=request,
             chart=unpacked,
             values_files=given,
@@ -146,6 +151,7 @@ class _Render:
     """One unpacked chart: how it has to be called, and what comes out; ``asked`` is what its texts ask."""
 
     helm: Helm
+    helm3: bool
     request: SourceRequest
     chart: Path
     values_files: list[Path]
@@ -229,6 +235,7 @@ class _Render:
                 check_values=self.check_values,
                 secrets=self.secrets,
                 connection=connection,
+                helm3=self.helm3,
             )
         except ChartRefusalError as error:
             if connection:

@@ -38,17 +38,17 @@ class KustomizeSource:
         reads = reads_of(request.source, source.path, tools.allow)
         folder = common_folder(reads.folders)
         kustomize = Kustomize(tools.kustomize(), tools.cache)
+        version = kustomize.version()
         inputs = {
             "folder": [folder, request.source.tree_id(folder)],
             "path": reads.path,
-            "kustomize": kustomize.version(),
+            "kustomize": version,
             "needs": sorted(reads.needs),
         }
         if "helm" in reads.needs:
-            inputs |= {
-                "helm": Helm(tools.helm(), tools.cache, tools.work).version(),
-                "cluster": request.cluster.version,
-            }
+            helm_version = Helm(tools.helm(), tools.cache, tools.work).version()
+            kustomize.require_helm_support(version, helm_version)
+            inputs |= {"helm": helm_version, "cluster": request.cluster.version}
         return Preparation(
             inputs,
             request.source.commit[:12],

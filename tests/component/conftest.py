@@ -1,0 +1,56 @@
+"""Fixtures for component tests: an isolated git repository, a minimal API server, and a cache."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.rendimiento.addons.plugins.module_utils.cache.folder import CacheFolder
+from ansible_collections.rendimiento.addons.plugins.module_utils.programs.helm import Helm
+from ansible_collections.rendimiento.addons.plugins.module_utils.programs.kustomize import Kustomize
+from ansible_collections.rendimiento.addons.plugins.module_utils.programs.program import Program
+from tests.component.gitops import IDENTITY, Repository
+from tests.support.small_server import SmallServer
+
+
+@pytest.fixture
+def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Repository:
+    """Return an empty repository, and make git ignore the user's configuration."""
+    for name, value in IDENTITY.items():
+        monkeypatch.setenv(name, value)
+    return Repository(tmp_path / "gitops")
+
+
+@pytest.fixture
+def server() -> Iterator[SmallServer]:
+    with SmallServer() as server:
+        yield server
+
+
+@pytest.fixture(scope="session")
+def versions(programs: dict[str, Path]) -> dict[str, str]:
+    """Return the versions that helm and kustomize print, so that tests pass with any supported version."""
+    commands = {"helm": ["version", "--template", "{{.Version}}"], "kustomize": ["version"]}
+    return {
+        name: subprocess.check_output([programs[name], *arguments], text=True).strip()
+        for name, arguments in commands.items()
+    }
+
+
+@pytest.fixture(scope="session")
+def _cached_versions(programs: dict[str, Path], tmp_path_factory: pytest.TempPathFactory) -> Path:
+    directory = tmp_path_factory.mktemp("versions")
+    cache = CacheFolder.open(str(directory / "cache"))
+    Helm(Program("helm", programs["helm"], 60, print), cache, directory).version()
+    Kustomize(Program("kustomize", programs["kustomize"], 60, print), cache).version()
+    return cache.path
+
+
+@pytest.fixture
+def warm_cache(_cached_versions: Path, tmp_path: Path) -> CacheFolder:
+    """Return a cache that already has the versions of helm and kustomize, which saves a process per test."""
+    return CacheFolder.open(str(shutil.copytree(_cached_versions, tmp_path / "cache")))

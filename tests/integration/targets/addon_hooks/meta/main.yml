@@ -1,3 +1,0 @@
----
-dependencies:
-  - setup_both_ways

@@ -1,7 +1,0 @@
----
-name: both-ways
-namespace: both-ways
-git:
-  path: both-ways
-prune: true
-wait: 60

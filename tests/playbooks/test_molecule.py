@@ -1,0 +1,40 @@
+"""The molecule scenario: the role syncs the example repository and is idempotent."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.ansible_driver import ROOT
+from tests.support.clusters import witnessed
+
+pytestmark = pytest.mark.long
+
+
+def test_molecule_scenario_passes(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
+    programs = Path(sys.executable).parent
+    foreign = ("ANSIBLE_", "MOLECULE_", "K8S_AUTH_", "KUBECONFIG", "PYTHONPATH")
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(foreign)} | {
+        "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
+        "MOLECULE_EPHEMERAL_DIRECTORY": str(tmp_path),
+        "NO_COLOR": "1",
+        "PATH": f"{programs}{os.pathsep}{os.environ['PATH']}",
+    }
+    # Molecule empties its own directory.
+    kept = tmp_path_factory.mktemp("molecule")
+    output = kept / "output.txt"
+    with witnessed(tmp_path / "cluster", kept), output.open("wb") as file:
+        scenario = subprocess.run(
+            [programs / "molecule", "test"],
+            cwd=ROOT / "extensions",
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=file,
+            stderr=subprocess.STDOUT,
+            check=False,
+        )
+    assert scenario.returncode == 0, output.read_text()
