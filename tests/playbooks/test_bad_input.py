@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import os
+import json
 
 import pytest
 
@@ -38,8 +38,7 @@ def test_role_accepts_string_variables_and_reports_a_missing_kubeconfig_once(ans
 def test_verbose_output_omits_credentials_in_the_repository_url(ansible: Ansible) -> None:
     url = "https://user:swordfish@git.example.com/gitops.git"
 
-    # The driver's step log would store the module arguments, including the password.
-    run = ansible.run("sync", "-vvv", repo=url, environment={"RECORD_STEPS": os.devnull})
+    run = ansible.run("sync", "-vvv", repo=url)
 
     assert_single_error(run, "no credentials in a URL")
-    assert "swordfish" not in run.output
+    assert "swordfish" not in run.output + json.dumps(run.results)

@@ -15,9 +15,10 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 
 from local_cluster import Cluster
 from tests.support.ansible_driver import ROOT, SHIPPED, Ansible, PlaybookRun
+from tests.support.audit import Audit
 from tests.support.engine import Engine
 from tests.support.kube import Kube
-from tests.support.objects import config_map
+from tests.support.objects import config_map, secret
 from tests.support.secrecy import note
 
 CONNECTIONS = ["local", pytest.param(SHIPPED, marks=pytest.mark.long)]
@@ -55,14 +56,16 @@ def kubeconfig(token: str, cluster: Cluster) -> dict[str, Any]:
     return content | {"users": [{"name": "admin", "user": {"token": token}}]}
 
 
-def test_shipped_module_returns_the_same_result_and_reads_the_task_environment(
-    ansible: Ansible, cluster: Cluster
+def test_shipped_module_honors_check_mode_and_the_task_environment(
+    ansible: Ansible, cluster: Cluster, audit: Audit
 ) -> None:
     tasks = [task("addon_bootstrap", connection, state_namespace="elsewhere") for connection in ("local", SHIPPED)]
     environment = {"K8S_AUTH_KUBECONFIG": str(cluster.kubeconfig)}
+    mark = audit.mark()
 
     run = ansible.play(tasks, "-vvv", keywords={"environment": environment})
 
+    assert not audit.since(mark).writes
     assert messages(run) == ["", ""]
     (_, local), (_, shipped) = run.results
     assert local["created"] == shipped["created"] != []
@@ -74,18 +77,23 @@ def test_whole_sync_with_shipped_modules_equals_the_in_process_one(new_engine: C
     engine, ansible = new_engine(), Ansible(new_engine())
     for repository, name in ((engine.repository, "modules-local"), (ansible.repository, "modules-shipped")):
         repository.write(f"{name}/Chart.yaml", "{apiVersion: v2, name: chart, version: 0.1.0}")
-        repository.write(f"{name}/templates/all.yaml", [config_map("settings")])
+        repository.write(
+            f"{name}/templates/all.yaml", [config_map("settings"), secret("login", data={"key": "swordfish"})]
+        )
         repository.define(name, patches=[{"patch": yaml.safe_dump(config_map("settings", data={"key": "patched"}))}])
         repository.define(f"{name}-broken", git={"path": "nowhere"}, suspend=True)
 
     expected = engine.sync()
-    shipped = ansible.run("sync", "-e", f"ansible_connection={SHIPPED}", repo=f"file://{ansible.repository.path}")
+    shipped = ansible.run(
+        "sync", "--diff", "-vvv", "-e", f"ansible_connection={SHIPPED}", repo=f"file://{ansible.repository.path}"
+    )
 
     assert shipped.synced("modules-shipped").addons["modules-shipped"] == expected.addons["modules-local"]
     assert list(shipped.phases.values()) == list(expected.phases.values())
     assert shipped.changed == expected.changed
-    assert re.search(r"^modules-shipped +Synced +2 ", shipped.output, re.MULTILINE)
+    assert re.search(r"^modules-shipped +Synced +3 ", shipped.output, re.MULTILINE)
     assert '"report"' not in shipped.output
+    assert "swordfish" not in shipped.output
     assert ansible.leftovers() == []
 
 

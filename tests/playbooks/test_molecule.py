@@ -17,7 +17,7 @@ pytestmark = pytest.mark.long
 
 def test_molecule_scenario_passes(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     programs = Path(sys.executable).parent
-    foreign = ("ANSIBLE_", "MOLECULE_", "K8S_AUTH_", "KUBECONFIG", "PYTHONPATH")
+    foreign = ("ANSIBLE_", "MOLECULE_", "K8S_AUTH_", "KUBECONFIG", "PYTHONPATH", "COVERAGE_")
     environment = {name: value for name, value in os.environ.items() if not name.startswith(foreign)} | {
         "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
         "MOLECULE_EPHEMERAL_DIRECTORY": str(tmp_path),

@@ -27,6 +27,7 @@ def prepare_every_branch(engine: Engine, kube: Kube, prefix: str) -> None:
         kube.annotate_addon(name, uninstall=repository.undefine(name))
     repository.addon(f"{prefix}-hooks", settings, hooks)
     repository.addon(f"{prefix}-suspended", settings, suspend=True)
+    repository.define(f"{prefix}-unrenderable", git={"path": "nowhere"})
     repository.addon(f"{prefix}-manual", settings, manualSync=True)
     repository.addon(f"{prefix}-rejected", config_map("settings", data={"invalid key": "value"}))
     kube.create(namespace(f"{prefix}-adopted"), config_map("settings", f"{prefix}-adopted", {"key": "other"}))

@@ -5,7 +5,6 @@ from __future__ import annotations
 from ansible_collections.rendimiento.addons.plugins.module_utils.model.timeouts import Timeouts
 
 FAST = Timeouts(
-    retry_window=10.0,
     retry_backoff=0.02,
     lock_poll=0.05,
     poll=0.05,
@@ -13,7 +12,6 @@ FAST = Timeouts(
     deletion_poll=0.03,
     hook_watch=1.0,
     suspended_grace=0.5,
-    rejected_pods_grace=1.0,
     rollout_grace=1.0,
     pod_check=0.3,
     event_check=0.1,

@@ -9,7 +9,7 @@
           - "{{ ansible_playbook_python }}"
           - -m
           - local_cluster
-          - programs
+          - binaries
         chdir: "{{ molecule_checkout }}"
       register: molecule_programs
       changed_when: false

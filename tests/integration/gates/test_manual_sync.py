@@ -7,10 +7,11 @@ from collections.abc import Callable
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps import sync_requests
 from ansible_collections.rendimiento.addons.plugins.module_utils.steps.records import list_records
 from tests.integration.gates.reviewed import APPROVED_DIGEST, STEADY, Reviewed, assert_synced, assert_unchanged
-from tests.support.engine import stop_after_apply
+from tests.support.engine import Engine, stop_after_apply
 from tests.support.hook_objects import at_work, bare_pod, hook
 from tests.support.objects import config_map
 
@@ -154,3 +155,9 @@ def test_concurrent_sync_requests_get_different_numbers(waiting: Reviewed, monke
 
     assert waiting.request("b" * 32)["requests"][waiting.name]["number"] == 2
     assert waiting.kube.addon(waiting.name)["metadata"]["annotations"][APPROVED_DIGEST] == "b" * 32
+
+
+def test_sync_request_for_an_unknown_addon_fails(engine: Engine) -> None:
+    result = engine.call(addon_request_sync, name="gates-unknown")
+    assert result["failed"]
+    assert "gates-unknown" in result["msg"]

@@ -55,7 +55,6 @@ def test_addon_cannot_take_object_of_excluded_or_suspended_addon(engine: Engine,
     assert kube.find("configmap", "own", owner) is None
 
 
-@pytest.mark.long
 def test_addon_only_leaves_changed_and_removed_addons_alone(engine: Engine, kube: Kube) -> None:
     chosen, changed, removed = "inventory-chosen", "inventory-changed", "inventory-unchosen-removed"
     engine.repository.addon(changed, versioned("settings", "1"))

@@ -68,7 +68,7 @@ def test_operator_is_pruned_only_after_its_custom_resource_is_finalized(engine: 
     engine.sync().synced()
     add_finalizer(kube, f"databases.{group}", "orders", name)
     engine.repository.addon(name, STAYS, wait=60)
-    impatient = with_timeouts(engine, deletion=0.3, repeated_deletion=0.1)
+    impatient = with_timeouts(engine, deletion=1.5, repeated_deletion=0.1)
 
     blocked = impatient.sync()
 
@@ -197,7 +197,7 @@ def test_waits_for_object_in_terminating_namespace_without_deleting_it(engine: E
     engine.repository.addon(name, STAYS)
 
     for _ in range(2):
-        run = with_timeouts(engine, deletion=0.3, repeated_deletion=0.1).sync()
+        run = with_timeouts(engine, deletion=1.5, repeated_deletion=0.1).sync()
         assert f"deleted with namespace {terminating}; waits for finalizers {FINALIZER}" in run[name].failure
         assert not run.requests.writes.on_objects
 

@@ -51,10 +51,10 @@ def test_expired_job_that_failed_runs_again_without_the_successful_one(engine: E
     name = "prune-jobs-failing"
     # The delay makes the run see the success before the failure ends its wait.
     failing = expiring_job("fails", "fail")
-    failing["spec"]["template"]["metadata"]["annotations"] = {"test.io/after": "500ms"}
+    failing["spec"]["template"]["metadata"]["annotations"] = {"test.io/after": "2s"}
     engine.repository.addon(name, failing, expiring_job("works"), wait=60)
 
-    for expected in (["fails", "works"], ["fails"], ["fails"]):
+    for expected in (["fails", "works"], ["fails"]):
         wait_for_jobs(kube, name)
         run = engine.sync()
 

@@ -15,7 +15,7 @@ from tests.support.objects import config_map, namespace
 
 NAMESPACE = "source-failures"
 INTACT = "failing-intact"
-INSTALLED = ("failing-version", "failing-template", "failing-patch", "failing-directory")
+INSTALLED = ("failing-version", "failing-download", "failing-template", "failing-patch", "failing-directory")
 """One add-on for each stage that can fail is installed before its source breaks."""
 
 CHART = {

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
 from tests.integration.uninstall.addons import install, is_running, request_uninstall
 from tests.support.engine import Engine
 from tests.support.hook_objects import at_work, bare_pod, hook
@@ -35,8 +36,25 @@ def test_only_unbound_request_survives_edit_of_definition(
     assert is_running(kube, name) is not uninstalled
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("definition", ["edited", "unchanged"])
+def test_module_requests_all_or_nothing_and_withdraws_a_request(engine: Engine, kube: Kube) -> None:
+    name = "uninstall-module"
+    install(engine, name)
+
+    def is_requested() -> bool:
+        return "rendimiento.ai/uninstall" in kube.addon(name)["metadata"].get("annotations", {})
+
+    assert engine.call(addon_mark_uninstall, name=[name, "unknown"])["failed"]
+    assert not is_requested()
+    assert [engine.call(addon_mark_uninstall, name=[name])["changed"] for _ in range(2)] == [True, False]
+    assert is_requested()
+    assert engine.call(addon_mark_uninstall, name=[name], state="absent")["changed"]
+    engine.repository.undefine(name)
+
+    assert engine.sync()[name].outcome.dropped
+    assert is_running(kube, name)
+
+
+@pytest.mark.parametrize("definition", ["edited", pytest.param("unchanged", marks=pytest.mark.long)])
 def test_shallow_clone_compares_request_with_last_synced_definition(
     engine: Engine, kube: Kube, tmp_path: Path, definition: str
 ) -> None:
