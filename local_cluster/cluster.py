@@ -84,7 +84,7 @@ class Cluster:
 
     @property
     def pod_log(self) -> Path:
-        """What `kubectl logs` shows for every pod; plain text that may be replaced at any time."""
+        """The file that `kubectl logs` returns for every pod. It can be changed at any time."""
         return self._folder.pod_log
 
     @cached_property

@@ -109,7 +109,7 @@ async def _look_up(
     except (GatewayError, TimeoutError) as error:
         raise _transfer_error(f"cannot read the package index of {channel}", error) from error
     except (InvalidChannelError, InvalidMatchSpecError) as error:
-        message = f"invalid channel or version: {error}. Check the LOCAL_CLUSTER_* variables."
+        message = f"invalid channel or version: {_cause(error)}. Check the LOCAL_CLUSTER_* variables."
         raise DownloadError(DownloadFailure.UNAVAILABLE, message) from error
     newest = {record.name.normalized: record for record in sorted(found, key=lambda record: record.build_number)}
     if unavailable := [str(package) for package in packages if package.name not in newest]:
@@ -149,7 +149,7 @@ async def _download(record: RepoDataRecord, client: Client, archive: Path, label
 
 def _transfer_error(action: str, error: BaseException) -> Exception:
     """Classify a failed transfer. rattler reports a full disk only in the text of its error."""
-    cause = " ".join(str(error).split()) or "timed out"
+    cause = _cause(error)
     for number in (errno.ENOSPC, errno.EDQUOT):
         if f"os error {number}" in cause or os.strerror(number) in cause:
             return OSError(number, os.strerror(number))
@@ -158,6 +158,10 @@ def _transfer_error(action: str, error: BaseException) -> Exception:
         f"{action}: {cause}. Check your network and proxy settings, then run the command again. "
         "To work offline, provide all binaries in the directory named by KUBEBUILDER_ASSETS.",
     )
+
+
+def _cause(error: BaseException) -> str:
+    return " ".join(str(error).split()) or "timed out"
 
 
 def _storage_error(cache: Path, cause: str) -> DownloadError:

@@ -154,9 +154,14 @@ class Processes:
 
     def _environment(self) -> dict[str, str]:
         """Build a minimal environment, because etcd would read options from the caller's."""
-        # Only what the kubelet simulator needs to start with this interpreter and to import this package.
-        libraries = {name: os.environ[name] for name in ("LD_LIBRARY_PATH",) if name in os.environ}
-        return {"PATH": os.defpath, "PYTHONPATH": str(Path(__file__).resolve().parents[1]), **libraries}
+        return {
+            "PATH": os.defpath,
+            # Collect garbage less often: CPU time is scarcer than memory here.
+            "GOGC": "300",
+            # For the kubelet simulator, which runs with this interpreter and imports this package.
+            "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", ""),
+            "PYTHONPATH": str(Path(__file__).resolve().parents[1]),
+        }
 
     def _recorded(self, name: str) -> int | None:
         try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import re
 from collections.abc import Callable, Iterator
@@ -27,6 +28,11 @@ _SHARED_NAMES = re.compile("rendimiento")
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=lambda item: _TIERS.index(item.nodeid.split("/")[1]))
+
+
+def pytest_collection_finish() -> None:
+    # The imported modules and collected tests live until the end, so scanning them in each collection wastes time.
+    gc.freeze()
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

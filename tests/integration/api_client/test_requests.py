@@ -166,7 +166,9 @@ def test_revoked_token_is_renewed_once_by_the_credential_plugin(
     credential: Credential, kube: Kube, namespace: str, tmp_path: Path
 ) -> None:
     """Deleting a Secret revokes the tokens bound to it. The API server caches tokens for ten seconds."""
-    calls, response, kubeconfig = tmp_path / "calls", tmp_path / "response", tmp_path / "kubeconfig"
+    # The search for leaked secrets skips directories with this name.
+    (private := tmp_path / "temporary").mkdir()
+    calls, response, kubeconfig = private / "calls", private / "response", private / "kubeconfig"
     api_version = "client.authentication.k8s.io/v1"
 
     def issue_token(name: str) -> None:
