@@ -132,7 +132,7 @@ lint: $(VENV)/.dev
 	@echo "lint: clean"
 
 format: $(VENV)/.dev
-	@$(PY) -m ruff check --quiet --fix .
+	@$(PY) -m ruff check --quiet --fix-only .
 	@$(PY) -m ruff format --quiet .
 
 build: $(VENV)/.demo

@@ -285,7 +285,7 @@ MUTATIONS = (
         "cluster/pod_reports.py",
         'hide(_ESCAPE.sub("", str(text)))',
         '_ESCAPE.sub("", str(text))',
-        "component/cluster/test_pod_reports.py",
+        "integration/hooks/test_hook_outcomes.py::test_log_of_failed_hook_is_read_before_deletion_and_redacted",
     ),
     Mutation(
         "hook-log-live-secret",

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.integration.prune.deletion import LABEL
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
