@@ -66,7 +66,7 @@ $(VENV)/.demo $(VENV)/.test $(VENV)/.dev: $(VENV)/.%: requirements.txt $(wildcar
 	@$(PY) -m pip install --quiet --disable-pip-version-check --no-compile --requirement requirements/$*.txt || { \
 	  echo "error: cannot install the Python packages. Check your network and free disk space, then try again." >&2; \
 	  exit 1; }
-	@touch $(VENV)/.demo $@
+	@touch $(VENV)/.demo $(if $(filter dev,$*),$(VENV)/.test) $@
 
 # A collection is found by its place, ansible_collections/<namespace>/<name>; a link gives a checkout that place.
 $(LINK):

@@ -88,6 +88,8 @@ def controller_manager(folder: ClusterFolder, certificates: Certificates) -> Com
             f"--root-ca-file={certificates.authority}",
             "--leader-elect=false",
             "--secure-port=0",
+            # There is no metrics API, so this controller would only write error conditions at unpredictable times.
+            "--controllers=*,-horizontalpodautoscaling",
             # A claim that is made before its volume is looked at again after this long, by default 15 s.
             "--pvclaimbinder-sync-period=1s",
             f"--kube-api-qps={REQUESTS_PER_SECOND}",

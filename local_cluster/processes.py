@@ -23,8 +23,9 @@ from pathlib import Path
 from .errors import PortTakenError, StartError, StopError
 
 LOG_LINES = 15
-SECONDS_TO_TERMINATE = 20.0
-SECONDS_TO_KILL = 5.0
+# A graceful shutdown of the API server can take ten seconds, and no component loses data when it is killed.
+SECONDS_TO_TERMINATE = 1.0
+SECONDS_TO_KILL = 20.0
 SECONDS_TO_BECOME = 5.0
 
 # Standard input is the cluster's lock. It is given up only when the shell becomes the program, at which moment the

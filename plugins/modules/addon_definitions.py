@@ -212,7 +212,7 @@ server_version:
   description: Its version.
   returned: always, V(null) when the module fails
   type: str
-  sample: v1.37.0
+  sample: v1.34.3
 context:
   description: The context of the kubeconfig by which the API server was found, empty when it was found otherwise.
   returned: always, V(null) when the module fails

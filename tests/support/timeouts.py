@@ -12,6 +12,7 @@ FAST = Timeouts(
     deletion_poll=0.03,
     hook_watch=1.0,
     suspended_grace=0.5,
+    rejected_pods_grace=8.0,
     rollout_grace=1.0,
     pod_check=0.3,
     event_check=0.1,

@@ -19,8 +19,8 @@
         addon_repo: "{{ molecule_folder }}/gitops"
         addon_kubeconfig: "{{ molecule_kubeconfig }}"
         addon_summary_file: "{{ molecule_folder }}/summary.json"
-        # All but the chart of a chart repository, which would have to be served.
-        addon_only: [dashboard, mail-relay, postgres-clusters, postgres-operator, registry, search, uptime]
+        # One add-on of each kind: plain YAML, a kustomization and a chart.
+        addon_only: [dashboard, search, uptime]
         addon_helm: "{{ molecule_programs.stdout | regex_search('^helm=(.+)$', '\\1', multiline=true) | first }}"
         addon_kustomize: "{{ molecule_programs.stdout | regex_search('^kustomize=(.+)$', '\\1', multiline=true) | first }}"
         addon_cache_dir: "{{ molecule_folder }}/cache"

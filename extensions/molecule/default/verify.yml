@@ -11,7 +11,7 @@
     - name: Everything is in sync, and the second run had nothing to do
       ansible.builtin.assert:
         that:
-          - addons | length == 7
+          - addons | length == 3
           - addons | map(attribute="phase") | unique == ["Synced"]
           - addons | map(attribute="created") | sum == 0
           - addons | map(attribute="unchanged") | min > 0

@@ -58,6 +58,7 @@ def test_update_waits_for_rollout_despite_previous_ready_status(engine: Engine, 
     assert [live["status"][field] for field in ("updatedReplicas", "availableReplicas", "replicas")] == [1, 1, 1]
 
 
+@pytest.mark.long
 def test_new_crd_field_or_version_can_be_used_in_the_same_commit(engine: Engine, kube: Kube) -> None:
     operator, user, group = "apply-operator", "apply-operator-user", "operator.apply.test"
 

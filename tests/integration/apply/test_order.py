@@ -109,6 +109,7 @@ def test_stack_is_applied_in_the_previewed_and_printed_order(engine: Engine, kub
         assert set(printed.partition(f"layer {number}: ")[2].split(", ")) == titles(name, layer)
 
 
+@pytest.mark.long
 def test_broken_workload_blocks_only_its_dependents_until_it_is_fixed(engine: Engine, kube: Kube) -> None:
     name = "apply-broken-stack"
     core, blocked = f"Deployment {name}/core", titles(name, *LAYERS[4:])

@@ -28,6 +28,7 @@ from tests.support.timeouts import FAST
 pytestmark = pytest.mark.case("B36")
 
 
+@pytest.mark.long
 def test_unavailable_webhook_blocks_sync_until_a_commit_removes_or_changes_it(
     engine: Engine, kube: Kube, tmp_path: Path
 ) -> None:

@@ -171,6 +171,7 @@ def test_subjects_of_each_role_get_only_the_permissions_for_their_task(
     wait_until(lambda: not viewer.can("get", CRD, place), "the viewer has lost access")
 
 
+@pytest.mark.long
 def test_bootstrap_over_another_crd_version_loses_no_addon_resource(engine: Engine, kube: Kube) -> None:
     def stored() -> tuple[object, ...]:
         crd, addon = kube.get("crd", CRD), kube.addon("versioned")

@@ -57,6 +57,7 @@ def test_sync_is_rejected_if_plan_differs_from_expected_plan_outline_or_digest(u
     assert upgrade.kube.phase(upgrade.name) == "Error"
 
 
+@pytest.mark.long
 def test_review_gate_names_each_change_to_cluster_source_definition_or_inventory(app: Reviewed) -> None:
     """Each preview checks one change against the plan of the previous preview."""
     kept, new = [STEADY, config_map("forgotten")], config_map("new")
@@ -172,6 +173,7 @@ def test_reviewed_handover_does_not_approve_pruning(upgrade: Reviewed) -> None:
     assert "old (now prune, was keep)" in assert_unchanged(upgrade.sync(plan))
 
 
+@pytest.mark.long
 def test_new_or_changed_hook_invalidates_a_review(upgrade: Reviewed) -> None:
     title = f"pre-upgrade hook ConfigMap {upgrade.name}/pre-upgrade"
     upgrade.write("2", versioned_hook("pre-upgrade", "2"), skipHooks=True)

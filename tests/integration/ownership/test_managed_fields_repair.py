@@ -156,6 +156,7 @@ def test_migrates_fields_from_other_api_version_only_if_paths_match(engine: Engi
     assert_nothing_pending(engine)
 
 
+@pytest.mark.long
 def test_restores_ownership_after_managed_fields_are_lost(engine: Engine, kube: Kube) -> None:
     addon = "repair-lost"
 

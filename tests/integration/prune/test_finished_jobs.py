@@ -25,6 +25,7 @@ def wait_for_jobs(kube: Kube, namespace: str, *remaining: str) -> None:
     wait_until(lambda: names() == remaining, "the finished Jobs are deleted")
 
 
+@pytest.mark.long
 def test_expired_job_runs_again_only_if_it_changed(engine: Engine, kube: Kube) -> None:
     name = "prune-jobs"
     unchanged = expiring_job("once"), job("lasting")
@@ -47,6 +48,7 @@ def test_expired_job_runs_again_only_if_it_changed(engine: Engine, kube: Kube) -
     assert kube.inventory(name)[f"Job {name}/once"] == "applied"
 
 
+@pytest.mark.long
 def test_expired_job_that_failed_runs_again_without_the_successful_one(engine: Engine, kube: Kube) -> None:
     name = "prune-jobs-failing"
     # The delay makes the run see the success before the failure ends its wait.

@@ -53,6 +53,7 @@ def replaceable(version: str) -> Object:
     return workload
 
 
+@pytest.mark.long
 def test_next_run_completes_recreation_and_replacement_blocked_by_finalizers(engine: Engine, kube: Kube) -> None:
     name = "prune-finalizers"
     replaced, held = f"Deployment {name}/replaced", [("configmap", "held"), ("deployment", "replaced")]

@@ -96,6 +96,7 @@ def test_chart_with_lookup_keeps_its_password_and_is_stable_after_the_second_syn
 
 
 @pytest.mark.case("trap-05")
+@pytest.mark.long
 def test_chart_with_lookup_is_rendered_offline_until_its_crds_are_installed(engine: Engine, kube: Kube) -> None:
     addon, group = "render-lookup-crd", "lookup.render.example.com"
     kube.create(namespace(addon), secret("given", addon, {"a": "1"}))

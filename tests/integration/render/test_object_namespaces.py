@@ -71,6 +71,7 @@ def test_default_namespace_comes_from_the_definition_and_not_from_the_kubeconfig
 
 
 @pytest.mark.case("B08")
+@pytest.mark.long
 def test_namespace_that_kustomize_adds_to_a_cluster_scoped_object_is_dropped(engine: Engine, kube: Kube) -> None:
     addon = "render-scoped"
     crd = custom_kind(GROUP, "ClusterThing")

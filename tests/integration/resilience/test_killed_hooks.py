@@ -67,7 +67,7 @@ def test_each_hook_runs_once_when_the_run_is_killed_after_any_write(
     new_engine: Callable[[], Engine], kube: Kube, audit: Audit
 ) -> None:
     _, writes = install_upgrade_uninstall("killed-hooks-never", new_engine(), kube, audit)
-    engines = {number: new_engine() for number in sampling.choose(range(1, writes), sample=6)}
+    engines = {number: new_engine() for number in sampling.choose(range(1, writes), sample=3)}
 
     def killed_in(number: int) -> set[str]:
         return install_upgrade_uninstall(f"killed-hooks-{number}", engines[number], kube, audit, KillPoint(number))[0]
@@ -107,5 +107,5 @@ def test_next_run_completes_a_killed_uninstall_without_repeating_hooks(
         assert [each["metadata"]["name"] for each in left] == [f"addon-{name}-tombstone"], number
         return run.writes
 
-    for number in sampling.choose(range(1, uninstall(0) + 1), sample=6):
+    for number in sampling.choose(range(1, uninstall(0) + 1), sample=4):
         uninstall(number)

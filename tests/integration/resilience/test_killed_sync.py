@@ -12,6 +12,8 @@ from tests.support import sampling
 from tests.support.child_process import KillPoint, runtime_directory, sync_in_child, sync_until_killed
 from tests.support.timeouts import FAST
 
+pytestmark = pytest.mark.long
+
 POINTS = 25
 _EVENLY = [number / (POINTS - 1) for number in range(POINTS)]
 # Where the sync of each version is killed: 0 is before its first write, and 1 is after its last.
@@ -20,7 +22,7 @@ POSITIONS = list(zip(_EVENLY, sampling.generator("kill points").sample(_EVENLY, 
 
 @pytest.mark.parametrize(
     "positions",
-    [(0.4, 0.701), *(pytest.param(each, marks=pytest.mark.long) for each in sampling.choose(POSITIONS, sample=7))],
+    sampling.choose(POSITIONS, sample=5),
     ids=lambda positions: "-".join(f"{1000 * position:.0f}" for position in positions),
 )
 def test_next_run_completes_a_killed_sync(

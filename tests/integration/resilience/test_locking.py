@@ -80,6 +80,7 @@ def test_second_sync_waits_for_the_lock_and_repeats_no_write(engine: Engine, pro
     assert lock_history(requests, name) == ["create", "delete"] * 2
 
 
+@pytest.mark.long
 def test_lock_is_renewed_during_a_slow_plan(engine: Engine, proxy: FaultProxy) -> None:
     engine.repository.addon("locking-slow-plan", config_map("one"))
     taken, planning, renewed = threading.Event(), threading.Event(), threading.Event()
@@ -102,6 +103,7 @@ def test_lock_is_renewed_during_a_slow_plan(engine: Engine, proxy: FaultProxy) -
     assert all(waited)
 
 
+@pytest.mark.long
 def test_sync_stops_writing_and_retrying_after_it_loses_its_lock(
     engine: Engine, proxy: FaultProxy, kube: Kube, audit: Audit
 ) -> None:

@@ -22,6 +22,8 @@ from tests.support.kube import Kube, KubeError, wait_until
 from tests.support.objects import config_map
 from tests.support.timeouts import FAST
 
+pytestmark = pytest.mark.long
+
 # A sync sends about a hundred requests, so a dozen of them fail.
 FAILING_SHARE = 0.12
 HOPELESS_EVERY = 8
@@ -64,7 +66,7 @@ def sync_with_faults(
     return errors
 
 
-@pytest.mark.parametrize("fault", ["reset after", pytest.param("504 after", marks=pytest.mark.long)])
+@pytest.mark.parametrize("fault", ["reset after", "504 after"])
 def test_sync_succeeds_when_the_response_to_every_write_is_lost(
     new_scenario: NewScenario, proxy: FaultProxy, expected: list[Expected], audit: Audit, fault: Fault
 ) -> None:
@@ -72,7 +74,6 @@ def test_sync_succeeds_when_the_response_to_every_write_is_lost(
     assert sync_with_faults(scenario, proxy, [AnswersLost(fault), AnswersLost(fault)], expected, audit) == []
 
 
-@pytest.mark.long
 def test_syncs_with_random_faults_succeed_or_fail_clearly_and_recover(
     new_scenario: NewScenario, cluster: Cluster, expected: list[Expected], audit: Audit
 ) -> None:
@@ -104,7 +105,6 @@ def test_syncs_with_random_faults_succeed_or_fail_clearly_and_recover(
     assert happened["cut_watches"] or not sampling.FULL
 
 
-@pytest.mark.long
 def test_sync_survives_a_restart_of_the_api_server(
     new_scenario: NewScenario, cluster: Cluster, proxy: FaultProxy, expected: list[Expected]
 ) -> None:
@@ -123,7 +123,6 @@ def test_sync_survives_a_restart_of_the_api_server(
         assert proxy.unreachable, "the sync finished before the API server was killed"
 
 
-@pytest.mark.long
 def test_any_failed_request_is_reported_with_the_addon_or_the_server(
     engine: Engine, proxy: FaultProxy, kube: Kube
 ) -> None:

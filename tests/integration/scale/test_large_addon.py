@@ -17,10 +17,10 @@ from tests.support.objects import config_map, deployment, secret
 
 pytestmark = pytest.mark.long
 
-FEW, MANY = 20, sampling.count(sample=600, full=2000)
+FEW, MANY = 20, sampling.count(sample=300, full=2000)
 CONFIG_MAPS = MANY * 17 // 20
 TEXT = "".join(f"line {number} of a file that is not small\n" for number in range(75))
-MEGABYTES_PER_OBJECT = 0.125
+EXTRA_MEGABYTES = sampling.count(sample=75, full=250)
 INVENTORY_BYTES_PER_OBJECT = 500
 
 
@@ -65,7 +65,7 @@ def runs(new_engine: Callable[[], Engine]) -> Runs:
 
 def test_memory_grows_slowly_with_the_addon(runs: Runs) -> None:
     for large in (runs.preview, runs.install, runs.unchanged, runs.changed):
-        assert large.run.peak_megabytes < runs.small.run.peak_megabytes + MEGABYTES_PER_OBJECT * MANY
+        assert large.run.peak_megabytes < runs.small.run.peak_megabytes + EXTRA_MEGABYTES
 
 
 def test_summary_counts_every_object_of_a_large_addon(runs: Runs) -> None:

@@ -109,6 +109,7 @@ def test_addon_is_orphaned_only_by_the_repository_that_defined_it(
     assert kube.find("configmap", "settings", addon)
 
 
+@pytest.mark.long
 def test_definition_can_use_a_directory_of_another_revision_or_repository(
     engine: Engine, remote: Remote, kube: Kube
 ) -> None:

@@ -80,6 +80,7 @@ def test_pre_delete_hook_may_delete_crds_and_change_objects(
         pytest.param("complete", ["new"], marks=pytest.mark.long),
     ],
 )
+@pytest.mark.long
 def test_uninstall_runs_hooks_of_applied_versions(engine: Engine, kube: Kube, upgrade: str, hooks: list[str]) -> None:
     name = f"uninstall-upgrade-{upgrade}"
     install(engine, name, instant_hook("old", "pre-delete"))
@@ -124,6 +125,7 @@ def test_pre_delete_hook_runs_after_adoption(engine: Engine, kube: Kube) -> None
     assert_uninstall_runs_guard(engine, kube, name)
 
 
+@pytest.mark.long
 def test_pre_delete_hook_runs_after_status_is_lost(engine: Engine, kube: Kube) -> None:
     name = "uninstall-lost-status"
     install(engine, name, GUARD)

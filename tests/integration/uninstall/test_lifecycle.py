@@ -97,6 +97,7 @@ def test_operator_is_previewed_uninstalled_and_reinstalled(
     assert history[1]["changes"] == {"prune": 3, "hook": 2}
 
 
+@pytest.mark.long
 def test_stuck_finalizer_keeps_operator_and_next_run_resumes_uninstall(engine: Engine, kube: Kube) -> None:
     name, group = "uninstall-stuck", "uninstall-stuck.example.com"
     operator = custom_kind(group, "Database"), database(group, "orders"), deployment("operator", replicas=0)
