@@ -155,16 +155,7 @@ class RunDirectory:
         :param process: the one on this host whose end is the folder's end, too, 0 when nothing tells which it is.
         :raises RunDirectoryError: when there is no place for one.
         """
-        parent = _parent()
-        _sweep(parent)
-        try:
-            directory = cls(Path(tempfile.mkdtemp(prefix=PREFIX, dir=parent)))
-            write_private(directory.path / _OWNER, json.dumps({"host": platform.node(), "pid": process}).encode())
-            return directory
-        except OSError as error:
-            raise RunDirectoryError(
-                f"no run directory can be made here: {error.strerror}", subject=str(parent), hint="set TMPDIR"
-            ) from error
+        return cls(create_private_directory(process))
 
     @classmethod
     def open(cls, path: str) -> RunDirectory:
@@ -313,11 +304,25 @@ def private_folder() -> Iterator[Path]:
 
     :raises RunDirectoryError: when there is no place for one.
     """
-    directory = RunDirectory.create(os.getpid())
+    path = create_private_directory(os.getpid())
     try:
-        yield directory.path
+        yield path
     finally:
-        directory.remove()
+        shutil.rmtree(path, ignore_errors=True)
+
+
+def create_private_directory(pid: int) -> Path:
+    """Create a temporary directory with mode 0700 that a later run removes once process `pid` has exited."""
+    parent = _parent()
+    _sweep(parent)
+    try:
+        path = Path(tempfile.mkdtemp(prefix=PREFIX, dir=parent))
+        write_private(path / _OWNER, json.dumps({"host": platform.node(), "pid": pid}).encode())
+    except OSError as error:
+        raise RunDirectoryError(
+            f"no run directory can be made here: {error.strerror}", subject=str(parent), hint="set TMPDIR"
+        ) from error
+    return path
 
 
 def write_private(path: Path, content: bytes) -> None:
