@@ -34,7 +34,7 @@ help:
 	@echo "test-versions  run the smoke tests with older Kubernetes and Helm, and the newest Python and ansible-core"
 	@echo "coverage       measure the branch coverage of test and test-long together"
 	@echo "mutations      check that the tests notice deliberate bugs in prune guards, gates and redaction"
-	@echo "lint           run ruff, mypy, yamllint, ansible-lint and the changelog check"
+	@echo "lint           run ruff, mypy, import-linter, yamllint, ansible-lint and the changelog check"
 	@echo "format         format the Python files"
 	@echo "build          build the collection's tarball in .local/build"
 	@echo "setup          install all development tools; the other targets install only what they need"
@@ -126,6 +126,7 @@ lint: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --output-format concise .
 	@$(PY) -m ruff format --quiet --check --output-format concise .
 	@$(PY) -m mypy --no-error-summary $(LINK)/plugins tests local_cluster examples
+	@report=$$(PYTHONPATH=plugins lint-imports --no-cache) || { echo "$$report"; exit 1; }
 	@$(PY) -m yamllint --strict examples changelogs galaxy.yml
 	@ansible-lint --profile production --offline -q
 	@antsibull-changelog lint

@@ -1,0 +1,1 @@
+"""Private implementation of the collection. See docs/architecture.md."""

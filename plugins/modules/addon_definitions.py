@@ -302,7 +302,7 @@ written:
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_definitions
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.module import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
 
 
 def main() -> None:

@@ -75,7 +75,7 @@ files:
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.module import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
 
 
 def main() -> None:

@@ -88,7 +88,7 @@ diff:
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_prune
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.module import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
 
 
 def main() -> None:

@@ -115,7 +115,7 @@ started:
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_render
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.module import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
 
 
 def main() -> None:

@@ -63,7 +63,7 @@ requests:
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.module import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
 
 
 def main() -> None:

@@ -280,7 +280,7 @@ addons:
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_status
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.module import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
 
 
 def main() -> None:

@@ -26,13 +26,11 @@ from ansible.module_utils.errors import UnsupportedError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils.cluster.kubeconfig_files import VAULT_HEADER, refuse_content
-from ..module_utils.entry_points.interruption import interruptible
-from ..module_utils.entry_points.invocation import EntryPoint, Invocation, failed
-from ..module_utils.entry_points.module import missing_library
-from ..module_utils.entry_points.no_log import mask_no_log_values
+from ..module_utils.common.errors import AddonError
+from ..module_utils.entry_points.base import EntryPoint, Invocation, failed, mask_no_log_values, missing_library
 from ..module_utils.entry_points.options import FILE_OPTIONS, refuse_wrong_types
-from ..module_utils.model.errors import AddonError
+from ..module_utils.entry_points.signals import interruptible
+from ..module_utils.k8s.api.kubeconfig import VAULT_HEADER, refuse_content
 
 display = Display()
 

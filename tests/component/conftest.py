@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cache.folder import CacheFolder
-from ansible_collections.rendimiento.addons.plugins.module_utils.programs.helm import Helm
-from ansible_collections.rendimiento.addons.plugins.module_utils.programs.kustomize import Kustomize
-from ansible_collections.rendimiento.addons.plugins.module_utils.programs.program import Program
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheFolder
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Program
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.cli import Helm
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.kustomize.cli import Kustomize
 from tests.component.gitops import IDENTITY, Repository
 from tests.support.small_server import SmallServer
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import VIEWER_ROLE
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import VIEWER_ROLE
 from local_cluster import Cluster
 from tests.integration.adopt.sites import SETTINGS, Site
 from tests.support.ansible_driver import Ansible

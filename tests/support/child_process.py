@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
 from tests.support.engine import Engine
 from tests.support.summary import Summary
 

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.store import COLLECTION as RECORDS
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_bootstrap
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps.records import COLLECTION as RECORDS
 from local_cluster import Cluster
 from local_cluster.certificates import Certificates
 from local_cluster.folder import ClusterFolder

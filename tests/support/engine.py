@@ -19,6 +19,14 @@ from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Bundle
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Plan, PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import Outcome
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import Timeouts
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.model import ownership_lines
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run import context as session
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import RunDirectory
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
     addon_apply,
     addon_definitions,
@@ -28,16 +36,8 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points im
     addon_render,
     addon_status,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.invocation import Invocation, failed
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import Invocation, failed
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.options import refuse_wrong_types
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.bundle import Bundle
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import AddonError
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.outcome import Outcome
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import Plan, PlanItem
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.review import ownership_lines
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.run_directory import RunDirectory
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.timeouts import Timeouts
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps import session
 from tests.support.audit import Audit, Requests
 from tests.support.gitops import Repository
 from tests.support.summary import Step, Summary

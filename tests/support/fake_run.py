@@ -7,28 +7,28 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import Credential
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.discovery import Discovery, Resource
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.bundle import Bundle, BundleObject
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.definition import Definition
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.inventory import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Bundle, BundleObject
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.definition import Definition
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import (
     AppliedFacts,
     EntryState,
     Inventory,
     InventoryEntry,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import ObjectKey
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.outcome import Outcome
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import Action, Plan, PlanItem, Verdict
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.record import Record
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.run_directory import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Action, Plan, PlanItem, Verdict
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.resource import Record
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import Outcome
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.context import Session
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import (
     InvalidDefinition,
     RunDirectory,
     RunInfo,
     RunOptions,
     SourcedDefinition,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps.session import Session
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import Credential
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Discovery, Resource
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import ObjectKey
 
 COMMIT = "c0ffee" * 6 + "c0ff"
 WAITS = (

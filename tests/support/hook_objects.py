@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.hook_watch import Ending, HookWatch
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.jobs import Ending, HookWatch
 from tests.support.audit import Requests
 from tests.support.objects import Object, job
 

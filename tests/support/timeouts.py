@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.timeouts import Timeouts
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import Timeouts
 
 FAST = Timeouts(
     retry_backoff=0.02,

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.timeouts import poll_until
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import poll_until
 
 _FORBIDDEN: list[tuple[Any, str]] = [
     (subprocess.Popen, "__init__"),

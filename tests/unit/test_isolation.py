@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.timeouts import poll_until
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import poll_until
 
 CALLS: dict[str, Callable[[socket.socket], object]] = {
     "subprocess": lambda _: subprocess.run(["true"], check=True),

@@ -6,14 +6,14 @@ import os
 from dataclasses import asdict
 from typing import Any
 
-from ..model.draft import Draft, DraftOptions
-from ..model.errors import AddonError, AdoptionError, OptionError
-from ..model.run_directory import RunOptions
-from ..model.wording import counted, listed, printable
-from ..steps.adoption import Adoption, Target, adopt
-from ..steps.definitions import DefinitionsRequest
+from ..commands.adopt.command import Adoption, Target, adopt
+from ..commands.adopt.scaffold import Draft, DraftOptions
+from ..common.errors import AddonError, AdoptionError, OptionError
+from ..common.text import counted, listed, printable
+from ..engine.run.workspace import RunOptions
+from ..engine.sync.start import DefinitionsRequest
 from . import addon_definitions
-from .invocation import Invocation, Parameters, Result, diff_lines
+from .base import Invocation, Parameters, Result, diff_lines
 from .options import ACCESS_SPEC, STATE_NAMESPACE_SPEC, access_options
 
 _AS_IN_A_RUN = ("repo", "path", "impersonate", "helm", "program_seconds", "cache_dir")

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from ..model.plan import count_actions
-from ..steps.apply import apply, due_items
-from ..steps.session import open_session
-from ..steps.stored_plan import stored_plan
-from .invocation import Invocation, Parameters, Result, diff_of
+from ..addon.plan import count_actions
+from ..engine.apply.applier import apply, due_items
+from ..engine.run.context import open_session
+from ..engine.run.dependencies import stored_plan
+from .base import Invocation, Parameters, Result, diff_of
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = {

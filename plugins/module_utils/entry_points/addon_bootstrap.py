@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..model.errors import BootstrapError
-from ..model.names import PLATFORM_ROLE, PREVIEWER_ROLE, VIEWER_ROLE
-from ..model.roles import Subject
-from ..steps.bootstrap import Prepared, bootstrap
-from ..steps.bootstrap_removal import remove_bootstrap
-from .invocation import Invocation, Parameters, Result
+from ..commands.bootstrap.install import Prepared, bootstrap
+from ..commands.bootstrap.remove import remove_bootstrap
+from ..commands.bootstrap.roles import Subject
+from ..common.errors import BootstrapError
+from ..common.names import PLATFORM_ROLE, PREVIEWER_ROLE, VIEWER_ROLE
+from .base import Invocation, Parameters, Result
 from .options import ACCESS_SPEC, STATE_NAMESPACE_SPEC, access_options
 
 _SUBJECTS: dict[str, Any] = {

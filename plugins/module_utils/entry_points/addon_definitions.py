@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 
-from ..model.expectation import read_expectation
-from ..model.history import job_of
-from ..model.run_directory import RunInfo, RunOptions
-from ..model.wording import listed, printable
-from ..steps.definitions import DefinitionsRequest, facts_of_record, read_definitions
-from .invocation import Invocation, Parameters, Result
+from ..addon.operation import job_of
+from ..addon.reviewed_plan import read_expectation
+from ..common.text import listed, printable
+from ..engine.run.workspace import RunInfo, RunOptions
+from ..engine.sync.start import DefinitionsRequest, facts_of_record, read_definitions
+from .base import Invocation, Parameters, Result
 from .options import ACCESS_SPEC, EXPECTATION_SPEC, STATE_NAMESPACE_SPEC, access_options
 
 _NAMES = 10

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..model.layers import layers_of
-from ..model.plan import Plan
-from ..model.review import told_items, warning_lines
-from ..steps.plan import plan
-from ..steps.session import open_session
-from .invocation import Invocation, Parameters, Result, diff_lines, diff_of
+from ..addon.plan import Plan, layers_of
+from ..engine.report.model import told_items, warning_lines
+from ..engine.run.context import open_session
+from ..engine.sync.prepare import plan
+from .base import Invocation, Parameters, Result, diff_lines, diff_of
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = STEP_SPEC

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import get_args
 
-from ..model.errors import HookError
-from ..model.hooks import Event
-from ..steps.hooks import run_hooks
-from ..steps.session import open_session
-from ..steps.stored_plan import stored_plan
-from ..steps.tests_on_demand import plan_tests, run_tests
-from .invocation import Invocation, Parameters, Result, diff_of
+from ..addon.helm_hooks import Event
+from ..common.errors import HookError
+from ..engine.hooks.runner import run_hooks
+from ..engine.run.context import open_session
+from ..engine.run.dependencies import stored_plan
+from ..engine.sync.helm_test import plan_tests, run_tests
+from .base import Invocation, Parameters, Result, diff_of
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = {

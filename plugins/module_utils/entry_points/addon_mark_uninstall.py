@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..model.wording import printable
-from ..steps.uninstall_marks import set_marks
-from .invocation import Invocation, Parameters, Result
+from ..common.text import printable
+from ..engine.uninstall.request import set_marks
+from .base import Invocation, Parameters, Result
 from .options import ACCESS_SPEC, access_options
 
 ARGUMENT_SPEC = {

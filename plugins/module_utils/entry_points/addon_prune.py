@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ..steps.prune import due_deletions, kept_objects, prune
-from ..steps.session import open_session
-from ..steps.stored_plan import stored_plan
-from .invocation import Invocation, Parameters, Result, diff_of
+from ..engine.prune.pruner import due_deletions, kept_objects, prune
+from ..engine.run.context import open_session
+from ..engine.run.dependencies import stored_plan
+from .base import Invocation, Parameters, Result, diff_of
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = STEP_SPEC

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..steps.render import render
-from ..steps.session import open_session
-from .invocation import Invocation, Parameters, Result
+from ..engine.run.context import open_session
+from ..engine.sync.prepare import render
+from .base import Invocation, Parameters, Result
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = STEP_SPEC

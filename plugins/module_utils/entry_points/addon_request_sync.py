@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from ..model.expectation import read_expectation
-from ..model.wording import printable
-from ..steps.sync_requests import request_sync
-from .invocation import Invocation, Parameters, Result
+from ..addon.reviewed_plan import read_expectation
+from ..common.text import printable
+from ..engine.gates.sync_request import request_sync
+from .base import Invocation, Parameters, Result
 from .options import ACCESS_SPEC, EXPECTATION_SPEC, access_options
 
 ARGUMENT_SPEC = {**ACCESS_SPEC, **EXPECTATION_SPEC, "name": {"type": "str", "default": ""}}

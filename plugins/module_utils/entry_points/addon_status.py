@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from ..model.outcome import Outcome
-from ..model.preview import DEFAULT_SIZE
-from ..steps.convergence import Beginning, begin, drop, end, release
-from ..steps.queue import queue
-from ..steps.review_files import ReviewFiles
-from ..steps.session import Session, open_session
-from ..steps.summary import FAIL_ON, summarise
-from .invocation import Invocation, Parameters, Result
+from ..addon.result import Outcome
+from ..engine.report.markdown import DEFAULT_SIZE
+from ..engine.report.summary import FAIL_ON, ReviewFiles, summarise
+from ..engine.run.context import Session, open_session
+from ..engine.sync.queue import queue
+from ..engine.sync.reconcile import Beginning, begin, drop, end, release
+from .base import Invocation, Parameters, Result
 from .options import RUN_SPEC
 
 ARGUMENT_SPEC = {

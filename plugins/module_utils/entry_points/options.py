@@ -7,11 +7,11 @@ from typing import Any
 
 from ansible.module_utils.basic import env_fallback
 
-from ..cluster.access import AccessOptions
-from ..model.errors import OptionError
-from ..model.names import DEFAULT_STATE_NAMESPACE
-from ..model.wording import kind_of
-from .invocation import Invocation, Parameters
+from ..common.errors import OptionError
+from ..common.names import DEFAULT_STATE_NAMESPACE
+from ..common.text import kind_of
+from ..k8s.api.auth import AccessOptions
+from .base import Invocation, Parameters
 
 
 def _from_environment(*names: str) -> dict[str, Any]:

@@ -6,12 +6,8 @@ import uuid
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import (
-    AccessOptions,
-    Credential,
-    resolve,
-)
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, Credential, resolve
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
 from local_cluster import Cluster
 from tests.support import objects
 from tests.support.kube import Kube

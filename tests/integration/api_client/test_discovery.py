@@ -7,13 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import Credential
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import ApiError, Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.discovery import Discovery, discover
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.snapshot import Snapshot, take
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.world import read_world
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import OWNER_LABEL
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import key_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.drift.mutators import read_world
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import Credential
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Discovery, discover
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.errors import ApiError
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.snapshot import Snapshot, take
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import key_of
 from tests.integration.apply.webhooks import removed_afterwards, webhook
 from tests.support.kube import Kube, wait_until
 from tests.support.objects import config_map, custom_kind, secret

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import Credential
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.lease import LeaseLock, Renewal
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import LockError
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import LockError
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import Credential
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.lease import LeaseLock, Renewal
 from tests.support.kube import Kube, wait_until
 
 LEASE = "addon-a"

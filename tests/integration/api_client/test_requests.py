@@ -10,17 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import (
-    AccessOptions,
-    Credential,
-    resolve,
-)
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import MERGE_PATCH, ApiError, Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.errors import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import (
     ClusterError,
     CredentialError,
     UnreachableError,
 )
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, Credential, resolve
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import MERGE_PATCH, Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.errors import ApiError
 from local_cluster import Cluster
 from tests.integration.apply.manifests import service_account, with_container
 from tests.integration.apply.webhooks import VALIDATING, blocks_config_maps, removed_afterwards, webhook

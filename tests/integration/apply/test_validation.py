@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.review import warning_lines
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.model import warning_lines
 from tests.integration.apply.manifests import spec_schema, with_container, with_versions
 from tests.support.engine import Engine
 from tests.support.kube import Kube, wait_until

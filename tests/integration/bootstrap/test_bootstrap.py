@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import VIEWER_ROLE
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_bootstrap
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import VIEWER_ROLE
 from local_cluster import Cluster
 from tests.support.audit import Audit
 from tests.support.clusters import running_cluster

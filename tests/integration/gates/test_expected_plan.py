@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import delete_options
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.expectation import outline
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps import convergence
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.reviewed_plan import outline
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sync import reconcile as convergence
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import delete_options
 from tests.integration.gates.reviewed import (
     OLD,
     STEADY,

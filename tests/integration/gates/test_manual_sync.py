@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.gates import sync_request as sync_requests
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.store import list_records
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps import sync_requests
-from ansible_collections.rendimiento.addons.plugins.module_utils.steps.records import list_records
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
 from tests.integration.gates.reviewed import APPROVED_DIGEST, STEADY, Reviewed, assert_synced, assert_unchanged
 from tests.support.engine import Engine, stop_after_apply
 from tests.support.hook_objects import at_work, bare_pod, hook

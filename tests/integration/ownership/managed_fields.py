@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import ADOPT_ANNOTATION
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import ADOPT_ANNOTATION
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
 

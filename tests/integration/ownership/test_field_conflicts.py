@@ -6,7 +6,7 @@ import base64
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import ADOPT_ANNOTATION
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import ADOPT_ANNOTATION
 from tests.integration.ownership.managed_fields import assert_nothing_pending, main_container, with_adopt_annotation
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
 from tests.integration.ownership.managed_fields import (
     assert_nothing_pending,
     main_container,

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import ADOPT_ANNOTATION, OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import ADOPT_ANNOTATION, OWNER_LABEL
 from tests.integration.ownership.managed_fields import with_adopt_annotation
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
 from tests.integration.ownership.managed_fields import (
     OURS,
     assert_nothing_pending,

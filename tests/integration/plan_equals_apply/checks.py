@@ -10,12 +10,12 @@ from typing import Any
 import jsonpatch
 import yaml
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.difference import comparable, difference
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.masking import Mask
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import FIELD_MANAGER, OWNER_LABEL
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import Manifest, ObjectKey
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.ownership import own_entry
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import APPLIES, Plan, PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import APPLIES, Plan, PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import FIELD_MANAGER, OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import Manifest, ObjectKey
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact.redactor import Mask
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.diff import comparable, difference
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import own_entry
 from tests.integration.plan_equals_apply.rounds import Observation, World, without_controller_fields
 
 Path = tuple[str, ...]

@@ -11,7 +11,7 @@ import random
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import ADOPT_ANNOTATION
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import ADOPT_ANNOTATION
 from tests.integration.plan_equals_apply.generated_objects import (
     ABSENT,
     GROUP,

@@ -6,15 +6,15 @@ import json
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import (
     APPLY_PATCH,
     JSON_PATCH,
     MERGE_PATCH,
-    ApiError,
     Client,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.discovery import discover, path_of
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import split_api_version
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import discover, path_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.errors import ApiError
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import split_api_version
 from tests.integration.plan_equals_apply.generated_objects import Object, put
 from tests.integration.plan_equals_apply.generated_pairs import Creator, Edit
 from tests.support.kube import Kube, wait_until

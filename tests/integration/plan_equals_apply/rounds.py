@@ -13,20 +13,21 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import MERGE_PATCH, ApiError, Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.discovery import Discovery, discover, path_of
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.difference import difference
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.masking import Mask, Placeholders
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import (
     DEFAULT_STATE_NAMESPACE,
     KEY_FIELD,
     KEY_SECRET,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import MERGE_PATCH, Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Discovery, discover, path_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.errors import ApiError
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import (
     Manifest,
     ObjectKey,
     split_api_version,
 )
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact.redactor import Mask, Placeholders
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.diff import difference
 from tests.integration.plan_equals_apply.generated_objects import GROUP, KINDS, Object
 from tests.integration.plan_equals_apply.generated_pairs import Pair
 from tests.integration.plan_equals_apply.live_edits import LiveEditor

@@ -13,8 +13,8 @@ from collections.abc import Callable
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import AccessOptions, resolve
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, resolve
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
 from local_cluster import Cluster
 from tests.integration.plan_equals_apply.checks import items_of, problems_of
 from tests.integration.plan_equals_apply.generated_objects import GROUP, gadget_crd

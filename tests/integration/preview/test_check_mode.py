@@ -14,7 +14,7 @@ from types import ModuleType
 import pytest
 import yaml
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cache.folder import LIMITS
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import LIMITS
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
     addon_apply,
     addon_bootstrap,

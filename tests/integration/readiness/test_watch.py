@@ -12,17 +12,13 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.access import (
-    AccessOptions,
-    Credential,
-    resolve,
-)
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.client import Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.discovery import Discovery, discover
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.readiness_rules import Readiness
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster.readiness_watch import ReadinessWatch
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.names import OWNER_LABEL
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import Manifest, ObjectKey, key_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, Credential, resolve
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Discovery, discover
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.kstatus import Readiness
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.watcher import ReadinessWatch
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import Manifest, ObjectKey, key_of
 from local_cluster import Cluster
 from tests.integration.readiness.manifests import with_spec
 from tests.integration.readiness.tcp_relay import TcpRelay

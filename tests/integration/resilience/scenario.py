@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.run_process import is_gone
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.liveness import is_gone
 from tests.support.audit import Requests
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object, conditions, inventory, title

@@ -10,7 +10,7 @@ from itertools import count
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.cluster import client
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api import client
 from local_cluster import Cluster
 from tests.integration.resilience.scenario import Expected, Scenario
 from tests.support import sampling

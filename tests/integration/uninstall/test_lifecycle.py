@@ -8,8 +8,8 @@ from pathlib import Path
 import jsonschema
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.plan_schema import PLAN_DOCUMENT_SCHEMA
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan_document_schema import PLAN_DOCUMENT_SCHEMA
 from local_cluster import Cluster
 from tests.integration.prune.deletion import FINALIZER, api_service, is_intact, remove_finalizers, uid, with_timeouts
 from tests.integration.uninstall.addons import (

@@ -6,13 +6,10 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.invocation import (
-    Result,
-    diff_lines,
-    diff_of,
-)
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.objects import ObjectKey
-from ansible_collections.rendimiento.addons.plugins.module_utils.model.plan import PlanItem, Takeover, YieldedField
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import Result, diff_lines, diff_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import ObjectKey
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import Takeover, YieldedField
 
 HEADER = "ConfigMap web/a (update, verified)"
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.no_log import mask_no_log_values
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import mask_no_log_values
 
 
 def test_masks_no_log_values_at_any_depth() -> None:

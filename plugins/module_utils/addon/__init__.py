@@ -1,0 +1,1 @@
+"""The add-on data model: definition, Addon resource, bundle, plan and result."""

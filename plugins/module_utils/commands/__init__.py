@@ -1,0 +1,1 @@
+"""Operations other than a sync."""

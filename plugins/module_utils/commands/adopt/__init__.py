@@ -1,0 +1,1 @@
+"""Generate an add-on definition from running software."""

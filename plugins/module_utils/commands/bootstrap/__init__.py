@@ -1,0 +1,1 @@
+"""Install and remove the CRD, the state namespace and the RBAC objects."""

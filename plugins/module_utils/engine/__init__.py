@@ -1,0 +1,1 @@
+"""Render, plan and reconcile add-ons."""

@@ -1,0 +1,1 @@
+"""Apply a plan in dependency order and wait for readiness."""

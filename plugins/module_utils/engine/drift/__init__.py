@@ -1,0 +1,1 @@
+"""Record what was applied, so that later runs can detect drift."""

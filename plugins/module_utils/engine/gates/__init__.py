@@ -1,0 +1,1 @@
+"""Decide whether a plan may be applied."""

@@ -1,0 +1,1 @@
+"""Run Helm hooks."""

@@ -1,0 +1,1 @@
+"""Compare a bundle with the cluster and build a plan."""

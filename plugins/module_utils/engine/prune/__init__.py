@@ -1,0 +1,1 @@
+"""Delete objects that were removed from the source."""

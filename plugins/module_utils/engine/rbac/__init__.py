@@ -1,0 +1,1 @@
+"""Check permissions before the first write."""

@@ -1,0 +1,1 @@
+"""Render a source into a bundle."""

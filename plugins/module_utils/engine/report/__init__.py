@@ -1,0 +1,1 @@
+"""Format the results of a run."""

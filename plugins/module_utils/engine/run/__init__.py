@@ -1,0 +1,1 @@
+"""State that the steps of one run share."""

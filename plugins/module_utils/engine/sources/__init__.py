@@ -1,0 +1,1 @@
+"""Fetch the source of an add-on."""

@@ -1,0 +1,1 @@
+"""Uninstall an add-on on request."""

@@ -1,0 +1,1 @@
+"""Connect to the API server and send requests."""

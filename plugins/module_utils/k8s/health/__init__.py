@@ -1,0 +1,1 @@
+"""Decide whether objects are ready, and wait for them."""

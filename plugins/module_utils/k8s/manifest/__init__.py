@@ -1,0 +1,1 @@
+"""Parse, identify and inspect Kubernetes objects."""

@@ -1,0 +1,1 @@
+"""Replace secret values with placeholders."""

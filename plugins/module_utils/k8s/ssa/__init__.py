@@ -1,0 +1,1 @@
+"""Server-side apply: field ownership, dry runs and diffs."""

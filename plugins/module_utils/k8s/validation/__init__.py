@@ -1,0 +1,1 @@
+"""Validate objects offline when a server-side dry run is not possible."""

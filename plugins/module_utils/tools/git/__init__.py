@@ -1,0 +1,1 @@
+"""Read and fetch git repositories."""

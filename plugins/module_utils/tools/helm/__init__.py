@@ -1,0 +1,1 @@
+"""Download, inspect and render Helm charts."""
