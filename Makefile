@@ -1,29 +1,29 @@
-# Everything a target needs, it sets up itself. `make help` lists the targets.
+# Each target installs its own dependencies. Run `make help` to list the targets.
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
 
-# The interpreter of the virtual environment: the first of these that runs, unless one is named (make setup PYTHON=…).
+# The virtual environment uses the first candidate that works. To choose one, run `make setup PYTHON=/path/to/python3`.
 PYTHON ?=
 CANDIDATES := $(or $(PYTHON),python3.13 python3.12 python3.11 python3)
-# A version manager's shim may exist and not run, and a system Python may lack venv, so each candidate is tried.
+# Test each candidate, because a version manager's shim can be broken and a system Python can lack venv.
 USABLE := import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))
 
 VENV := .venv
 PY := $(VENV)/bin/python
 LINK := collections/ansible_collections/rendimiento/addons
 
-# ansible-lint and the playbooks start ansible's programs by name. Nothing of the user's own Ansible set-up takes part.
+# ansible-lint and the playbooks find the Ansible binaries in PATH. Ignore the user's own Ansible configuration.
 export PATH := $(CURDIR)/$(VENV)/bin:$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible-dev.cfg
-# Ansible refuses to start in a locale without UTF-8, and tools are to speak the language that the tests expect.
+# Ansible requires a UTF-8 locale, and the tests expect English messages.
 export LC_ALL := $(if $(filter Darwin,$(shell uname)),en_US.UTF-8,C.UTF-8)
 unexport ANSIBLE_COLLECTIONS_PATH PYTHONPATH PYTHONHOME
-# Container images often set this. Every ansible-playbook run would then compile all of its Python again.
+# Container images often set this variable, which makes every ansible-playbook run recompile its Python modules.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help setup binaries demo demo-down test test-unit test-long test-versions coverage mutations lint format build clean
+.PHONY: help setup binaries demo demo-down test test-unit test-long test-versions coverage mutations lint format docs build clean
 
 help:
 	@echo "demo           run the main workflow on a local Kubernetes control plane in .local/demo"
@@ -33,9 +33,10 @@ help:
 	@echo "test-long      run the slow tier: kill points, request faults, parity with helm, scale, molecule"
 	@echo "test-versions  run the smoke tests with older Kubernetes and Helm, and the newest Python and ansible-core"
 	@echo "coverage       measure the branch coverage of test and test-long together"
-	@echo "mutations      check that the tests notice deliberate bugs in prune guards, gates and redaction"
+	@echo "mutations      check that the tests detect deliberate bugs in prune filters, gates and redaction"
 	@echo "lint           run ruff, mypy, import-linter, yamllint, ansible-lint and the changelog check"
 	@echo "format         format the Python files"
+	@echo "docs           update the generated tables in docs/reference"
 	@echo "build          build the collection's tarball in .local/build"
 	@echo "setup          install all development tools; the other targets install only what they need"
 	@echo "clean          remove everything the other targets created, except the downloaded binaries"
@@ -52,15 +53,15 @@ $(VENV)/.created:
 	done; \
 	if [ -z "$${python:-}" ]; then \
 	  echo "Python 3.11 or newer with its venv module is required; tried: $(CANDIDATES)." >&2; \
-	  echo "Install one (on Debian and Ubuntu: python3 and python3-venv), or name it: make $(MAKECMDGOALS) PYTHON=/path/to/python3" >&2; \
+	  echo "Install one (on Debian and Ubuntu: python3 and python3-venv), or set its path: make $(MAKECMDGOALS) PYTHON=/path/to/python3" >&2; \
 	  exit 1; \
 	fi; \
 	echo "Creating $(VENV) with $$("$$python" --version)"; \
 	"$$python" -m venv --clear $(VENV)
 	@touch $@
 
-# .demo, .test and .dev record that the requirement file of that name is installed. Most files of the kubernetes package
-# are never imported, so compiling on first use is faster.
+# .demo, .test and .dev are stamp files for the requirements file of the same name. --no-compile saves time, because
+# most modules of the kubernetes package are never imported.
 $(VENV)/.demo $(VENV)/.test $(VENV)/.dev: $(VENV)/.%: requirements.txt $(wildcard requirements/*.txt) $(VENV)/.created | $(LINK)
 	@echo "Installing requirements/$*.txt into $(VENV)"
 	@$(PY) -m pip install --quiet --disable-pip-version-check --no-compile --requirement requirements/$*.txt || { \
@@ -68,7 +69,7 @@ $(VENV)/.demo $(VENV)/.test $(VENV)/.dev: $(VENV)/.%: requirements.txt $(wildcar
 	  exit 1; }
 	@touch $(VENV)/.demo $(if $(filter dev,$*),$(VENV)/.test) $@
 
-# A collection is found by its place, ansible_collections/<namespace>/<name>; a link gives a checkout that place.
+# Ansible finds a collection only at ansible_collections/<namespace>/<name>, so link that path to the checkout.
 $(LINK):
 	@mkdir -p $(@D)
 	@ln -sfn ../../.. $@
@@ -82,7 +83,7 @@ demo: binaries
 demo-down: $(VENV)/.demo
 	@$(PY) examples/demo.py --down
 
-# Each worker has its own cluster. Tests often wait for controllers, so there are more workers than two cores.
+# Each worker has its own cluster. Tests often wait for controllers, so three workers are faster even on two cores.
 WORKERS ?= 3
 PYTEST_OPTIONS = -q --numprocesses $(WORKERS) --dist loadfile --no-loadscope-reorder
 PYTEST = $(PY) -m pytest $(PYTEST_OPTIONS)
@@ -125,7 +126,7 @@ mutations: $(VENV)/.test binaries
 lint: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --output-format concise .
 	@$(PY) -m ruff format --quiet --check --output-format concise .
-	@$(PY) -m mypy --no-error-summary $(LINK)/plugins tests local_cluster examples
+	@$(PY) -m mypy --no-error-summary $(LINK)/plugins tests local_cluster examples scripts
 	@report=$$(PYTHONPATH=plugins lint-imports --no-cache) || { echo "$$report"; exit 1; }
 	@$(PY) -m yamllint --strict examples changelogs galaxy.yml
 	@ansible-lint --profile production --offline -q
@@ -135,6 +136,9 @@ lint: $(VENV)/.dev
 format: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --fix-only .
 	@$(PY) -m ruff format --quiet .
+
+docs: $(VENV)/.demo
+	@$(PY) scripts/generate_reference.py
 
 build: $(VENV)/.demo
 	@mkdir -p .local/build

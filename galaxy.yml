@@ -5,7 +5,7 @@ version: 0.1.0
 readme: README.md
 authors:
   - The rendimiento.addons authors
-description: Keeps the add-ons of a Kubernetes cluster equal to files in a git repository, previews every change, and needs no controller in the cluster.
+description: Sync Kubernetes add-ons from a git repository, with a preview of every change and no controller in the cluster.
 license:
   - MIT
 tags:
@@ -16,8 +16,7 @@ tags:
   - kustomize
   - addons
 
-# No dependencies on purpose: the collection brings its own Kubernetes access, so a checkout, an air-gapped
-# controller and an execution environment all work without reaching Galaxy.
+# The collection has its own Kubernetes client, so that it works without access to Galaxy.
 dependencies: {}
 
 repository: https://github.com/rendimiento/addons
@@ -25,7 +24,7 @@ documentation: https://github.com/rendimiento/addons/tree/main/docs
 homepage: https://github.com/rendimiento/addons
 issues: https://github.com/rendimiento/addons/issues
 
-# What only developers need stays out of the artifact.
+# Exclude development files from the artifact.
 build_ignore:
   - .ansible
   - .ansible-lint
@@ -36,6 +35,7 @@ build_ignore:
   - .venv
   - .yamllint
   - "*.tar.gz"
+  - CONTRIBUTING.md
   - Makefile
   - "*/__pycache__"
   - ansible-dev.cfg
@@ -48,4 +48,5 @@ build_ignore:
   - pyproject.toml
   - requirements
   - requirements.txt
+  - scripts
   - tests

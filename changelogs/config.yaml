@@ -1,5 +1,6 @@
 ---
-# antsibull-changelog: one fragment per change in fragments/, named <issue>-<what>.yml; a release turns them into CHANGELOG.md.
+# Add one file named <issue>-<topic>.yml to fragments/ for each change.
+# `antsibull-changelog release` builds CHANGELOG.md from these files.
 title: rendimiento.addons
 notesdir: fragments
 changes_file: changelog.yaml

@@ -1,6 +1,6 @@
-"""The demo: a gitops repository of eight add-ons is previewed, synced, edited and pruned on a private Kubernetes API.
+"""Preview, sync, change and uninstall the example add-ons on a local Kubernetes control plane.
 
-`make demo` runs it. Cluster and repository stay in .local/demo for looking around, until `make demo-down`.
+Run it with `make demo`. The cluster and the repository stay in .local/demo until you run `make demo-down`.
 """
 
 from __future__ import annotations
@@ -25,39 +25,40 @@ DEMO = ROOT / ".local" / "demo"
 CLUSTER = DEMO / "cluster"
 KUBECONFIG = CLUSTER / "kubeconfig"
 REPOSITORY = DEMO / "gitops"
+BINARIES = DEMO / "bin"
 CHARTS = DEMO / "charts"
-CHARTS_PORT = 8879  # as addons/certificates.yaml has it
+CHARTS_PORT = 8879  # Must match addons/certificates.yaml.
 VARIABLES = DEMO / "variables.json"
 
 EVERYTHING = re.compile("")
 NOTHING = re.compile("(?!)")
-# Lines of ansible-playbook that say nothing to somebody who sees it for the first time.
-FRAME = r"(PLAY|TASK|RUNNING HANDLER) \[|PLAY RECAP|(changed|included|ok): |localhost +:|$"
-# After the first time, the line with repository, commit and cluster is such a line, too.
-UNINTERESTING = re.compile(FRAME + r"|/.* at [0-9a-f]{12}, cluster ")
+# Ansible's task headers and recap, which would distract from the collection's output.
+ANSIBLE_LINES = r"(PLAY|TASK|RUNNING HANDLER) \[|PLAY RECAP|(changed|included|ok): |localhost +:|$"
+# After the first preview, also hide the line that names the cluster, and the apply order.
+VERBOSE_LINES = re.compile(ANSIBLE_LINES + r"|/.* at [0-9a-f]{12}, cluster |\S+: layer \d")
 
 Command = Sequence[str | Path]
 
 
 class StepError(Exception):
-    """A command of the story ended badly; nothing that follows would make sense."""
+    """A step failed, so the demo cannot continue."""
 
     def __init__(self, exit_code: int, message: str) -> None:
         super().__init__(message)
         self.exit_code = exit_code
 
 
-class ChartFiles(SimpleHTTPRequestHandler):
-    """A chart repository is a folder with an index and archives; this serves it without a line for each request."""
+class ChartHandler(SimpleHTTPRequestHandler):
+    """A file server for the chart repository."""
 
     def log_message(self, format: str, *_: object) -> None:
-        pass
+        """Do not log requests."""
 
 
-def environment() -> dict[str, str]:
-    """This process's environment without the user's own set-up of Ansible, Kubernetes, Helm and git."""
-    foreign = ("ANSIBLE_", "GIT_", "HELM_", "K8S_AUTH_", "KUBECONFIG", "PYTHONPATH")
-    return {name: value for name, value in os.environ.items() if not name.startswith(foreign)} | {
+def build_environment() -> dict[str, str]:
+    """Return the environment without the user's Ansible, Kubernetes, Helm and git settings."""
+    prefixes = ("ANSIBLE_", "GIT_", "HELM_", "K8S_AUTH_", "KUBECONFIG", "PYTHONPATH")
+    return {name: value for name, value in os.environ.items() if not name.startswith(prefixes)} | {
         "ANSIBLE_CONFIG": str(ROOT / "ansible-dev.cfg"),
         "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "false",
         "ANSIBLE_NOCOLOR": "true",
@@ -67,29 +68,31 @@ def environment() -> dict[str, str]:
     }
 
 
-def shown(command: Command) -> str:
-    """A command as somebody in the checkout's folder would type it, with programs from elsewhere by name."""
-    program, *arguments = (str(word).replace(f"{ROOT}/", "") for word in command)
-    return shlex.join([Path(program).name if program.startswith("/") else program, *arguments])
+def format_command(command: Command) -> str:
+    """Format a command as a user would type it in the checkout."""
+    binary, *arguments = (str(word).replace(f"{ROOT}/", "") for word in command)
+    return shlex.join([Path(binary).name if binary.startswith("/") else binary, *arguments])
 
 
-def chapter(title: str) -> None:
+def print_heading(title: str) -> None:
+    """Print the title of a step."""
     print(f"\n== {title}", flush=True)
 
 
 def run(command: Command, *, hidden: re.Pattern[str] = EVERYTHING, expected: str = "") -> str:
-    """Run a command, print what it says while it says it, and return all of it.
+    """Run a command, stream its output, and return the output.
 
-    :param hidden: lines that begin like this are printed only when the command fails.
-    :param expected: what its output has to match, for the story to be true.
-    :raises StepError: when it ends with another exit code than 0, or does not say what was expected.
+    Lines that match `hidden` are printed only if the command fails.
+
+    Raises:
+        StepError: The command failed, or its output does not match `expected`.
     """
-    print(f"$ {shown(command)}", flush=True)
+    print(f"$ {format_command(command)}", flush=True)
     lines = []
     with subprocess.Popen(
         command,
         cwd=ROOT,
-        env=environment(),
+        env=build_environment(),
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -103,56 +106,65 @@ def run(command: Command, *, hidden: re.Pattern[str] = EVERYTHING, expected: str
                 print(f"  {line}", end="", flush=True)
     output = "".join(lines)
     if process.returncode or not re.search(expected, output):
-        print(f"\nAll that it said:\n{output}", flush=True)
-        wrong = f"ended with exit code {process.returncode}" if process.returncode else f"did not say {expected!r}"
-        raise StepError(process.returncode or 1, f"{Path(command[0]).name} {wrong}")
+        print(f"\nFull output:\n{output}", flush=True)
+        problem = f"exited with code {process.returncode}" if process.returncode else f"did not print {expected!r}"
+        raise StepError(process.returncode or 1, f"{Path(command[0]).name} {problem}")
     return output
 
 
-def playbook(name: str, *options: str, hidden: re.Pattern[str] = UNINTERESTING, expected: str = "") -> str:
-    program = str(Path(sys.executable).parent / "ansible-playbook")
-    command = [program, f"rendimiento.addons.{name}", "-e", f"@{VARIABLES}", *options]
+def playbook(name: str, *options: str, hidden: re.Pattern[str] = VERBOSE_LINES, expected: str = "") -> str:
+    """Run a playbook of the collection with the demo's variables."""
+    binary = str(Path(sys.executable).parent / "ansible-playbook")
+    command = [binary, f"rendimiento.addons.{name}", "-e", f"@{VARIABLES}", *options]
     return run(command, hidden=hidden, expected=expected)
 
 
 def local_cluster(*arguments: str | Path) -> str:
-    """What a call of the local cluster's program prints, without showing it."""
+    """Run a `local_cluster` command and return its output."""
     command = [sys.executable, "-m", "local_cluster", *arguments]
-    return subprocess.run(command, cwd=ROOT, env=environment(), check=True, stdout=subprocess.PIPE, text=True).stdout
+    return subprocess.run(
+        command, cwd=ROOT, env=build_environment(), check=True, stdout=subprocess.PIPE, text=True
+    ).stdout
 
 
 def git(*arguments: str) -> None:
+    """Run git in the demo's repository."""
     identity = ["-c", "user.name=Demo", "-c", "user.email=demo@example.com", "-c", "init.defaultBranch=main"]
-    subprocess.run(["git", *identity, "-C", REPOSITORY, *arguments], env=environment(), check=True)
+    subprocess.run(["git", *identity, "-C", REPOSITORY, *arguments], env=build_environment(), check=True)
 
 
 def commit(message: str) -> None:
+    """Commit all changes."""
     git("add", "--all")
     git("commit", "--quiet", "--message", message)
     print(f"  committed: {message}", flush=True)
 
 
 def edit(file: str, old: str, new: str) -> None:
+    """Replace a string in a file of the repository."""
     path = REPOSITORY / file
     text = path.read_text()
     if old not in text:
-        raise StepError(1, f"{file} of the example does not contain {old!r} any more")
+        raise StepError(1, f"{file} does not contain {old!r}")
     path.write_text(text.replace(old, new))
     print(f"  {file}: {old}  ->  {new}", flush=True)
 
 
 def remove(file: str) -> None:
+    """Delete a file from the repository."""
     (REPOSITORY / file).unlink()
     print(f"  {file}: deleted", flush=True)
 
 
 def start_cluster() -> None:
+    """Start a new cluster, replacing that of an earlier demo."""
     stop_cluster()
     DEMO.mkdir(parents=True)
     run([sys.executable, "-m", "local_cluster", "up", "--dir", CLUSTER], hidden=re.compile("(?!the cluster is up)"))
 
 
 def stop_cluster() -> None:
+    """Stop the cluster and delete the demo's directory."""
     if CLUSTER.exists():
         local_cluster("down", "--dir", CLUSTER)
     if DEMO.exists():
@@ -160,8 +172,8 @@ def stop_cluster() -> None:
 
 
 def serve_charts() -> int:
-    """Serve the chart repository on loopback until this process ends, and return the port."""
-    handler = functools.partial(ChartFiles, directory=str(CHARTS))
+    """Serve the chart repository on loopback until this process exits, and return the port."""
+    handler = functools.partial(ChartHandler, directory=str(CHARTS))
     try:
         server = ThreadingHTTPServer(("127.0.0.1", CHARTS_PORT), handler)
     except OSError:
@@ -171,126 +183,140 @@ def serve_charts() -> int:
 
 
 def prepare() -> tuple[str, int]:
-    """Cluster, chart repository, gitops repository, and what ran before all that.
+    """Create the cluster and both repositories, and install the mail relay with kubectl.
 
-    :returns: the path of kubectl, and the port of the chart repository.
+    Returns:
+        The path of kubectl and the port of the chart repository.
     """
     start_cluster()
-    programs = dict(line.split("=", 1) for line in local_cluster("binaries").splitlines())
-    kubectl, helm = programs["kubectl"], programs["helm"]
+    binaries = dict(line.split("=", 1) for line in local_cluster("binaries").splitlines())
+    kubectl, helm = binaries["kubectl"], binaries["helm"]
+    BINARIES.mkdir()
+    for name in ("kubectl", "helm", "kustomize"):
+        (BINARIES / name).symlink_to(binaries[name])
 
     run([helm, "package", ROOT / "examples" / "charts" / "certificates", "--destination", CHARTS])
     run([helm, "repo", "index", CHARTS])
     port = serve_charts()
-    print(f"  served on http://127.0.0.1:{port}", flush=True)
+    print(f"  serving the chart repository at http://127.0.0.1:{port}", flush=True)
 
     shutil.copytree(ROOT / "examples" / "gitops", REPOSITORY)
     if port != CHARTS_PORT:
-        print(f"  port {CHARTS_PORT} is taken, so the definition of this copy names another one:", flush=True)
+        print(f"  port {CHARTS_PORT} is in use, so the demo uses another port:", flush=True)
         edit("addons/certificates.yaml", f"127.0.0.1:{CHARTS_PORT}", f"127.0.0.1:{port}")
     git("init", "--quiet")
-    commit("Eight add-ons")
+    commit("Add eight add-ons")
 
     variables = {
         "addon_repo": REPOSITORY,
         "addon_kubeconfig": KUBECONFIG,
         "addon_helm": helm,
-        "addon_kustomize": programs["kustomize"],
+        "addon_kustomize": binaries["kustomize"],
         "addon_cache_dir": DEMO / "cache",
     }
     VARIABLES.write_text(json.dumps(variables, indent=2, default=str))
     print(f"  {VARIABLES.relative_to(ROOT)}: {', '.join(variables)}", flush=True)
 
-    print("Long ago, somebody installed the mail relay by hand, and later raised its limit:", flush=True)
+    print("Install a mail relay with kubectl and edit it in the cluster. Step 4 adopts it.", flush=True)
     run([kubectl, "create", "namespace", "mail"])
     run([kubectl, "apply", "--filename", REPOSITORY / "mail-relay"])
     run([kubectl, "set", "env", "deployment/mail-relay", "--namespace=mail", "MESSAGE_SIZE_LIMIT=50M"])
     return kubectl, port
 
 
-def tell() -> None:
+def run_demo() -> None:
+    """Run all steps."""
     started = time.monotonic()
-    chapter("A private Kubernetes API, a chart repository, and a gitops repository")
+    print_heading("Set up a local cluster, a chart repository and a GitOps repository")
     kubectl, port = prepare()
 
-    chapter("1. Bootstrap, once per cluster: the Addon kind, a namespace for state, the account that acts, the key")
+    print_heading("1. Bootstrap the cluster: install the Addon CRD, a namespace and RBAC roles")
     playbook("bootstrap")
 
-    chapter("2. Preview: what a sync would do, planned against the live cluster; nothing is written")
-    playbook("sync", "--check", hidden=re.compile(FRAME))
+    print_heading("2. Preview all add-ons. Check mode uses server-side dry runs and changes nothing")
+    playbook("sync", "--check", hidden=re.compile(ANSIBLE_LINES))
 
-    chapter("3. Sync: charts, a kustomization and plain YAML; two add-ons wait for a decision")
+    print_heading("3. Sync. Six add-ons are installed; mail-relay is blocked and certificates needs approval")
     playbook("sync", expected=r"(?s)(?=.*mail-relay +Blocked).*certificates +OutOfSync")
 
-    chapter("4. Blocked: taking over the mail relay would undo what somebody changed. So git learns it first")
+    print_heading("4. Adopt mail-relay. It is blocked because git differs from the cluster, so update git first")
     only = ["-e", "addon_only=mail-relay"]
     playbook("sync", *only, "--check", "--diff")
     edit("mail-relay/workload.yaml", "value: 10M", "value: 50M")
-    commit("Mail of up to 50 MB, as it has been for long")
+    commit("Match the mail size limit in the cluster")
     playbook("sync", *only, expected=r"mail-relay +Synced")
 
-    chapter("5. OutOfSync: changes of the certificates wait until somebody asks for them")
+    print_heading("5. Approve and sync certificates, which has manualSync: true")
     playbook("request_sync", "-e", "addon_name=certificates")
     playbook("sync", "-e", "addon_only=certificates", expected=r"certificates +Synced")
 
-    chapter("6. Edit a chart's values, commit, preview the difference, sync it with its upgrade hook, run its test")
+    print_heading("6. Change a Helm value, preview the diff, sync the change and run the chart's test")
     edit("uptime/values/production.yaml", "memory: 96Mi", "memory: 128Mi")
-    commit("More memory for uptime")
+    commit("Raise the memory limit of uptime")
     only = ["-e", "addon_only=uptime"]
     playbook("sync", *only, "--check", "--diff")
     playbook("sync", *only, expected=r"uptime +Synced +0 +1 .*ran 1 hook")
-    playbook("tests", *only, expected="its tests passed")
+    playbook("tests", *only, expected="tests passed")
 
-    chapter("7. What leaves git: an object is pruned; the software of a definition keeps running")
+    print_heading("7. Remove files. A removed manifest is pruned; a removed add-on keeps running")
     remove("dashboard/reports.yaml")
     remove("addons/uptime.yaml")
-    commit("No weekly report, and uptime is on its own")
+    commit("Remove the weekly report and stop managing uptime")
     only = ["-e", "addon_only=dashboard,uptime"]
-    playbook("sync", *only, expected=r"dashboard +Synced .* 1 +0\n.*its definition left git")
+    playbook("sync", *only, expected=r"dashboard +Synced .* 1 +0\n.*the definition file was removed")
 
-    chapter("8. Uninstall is an act of its own: rehearse it, mark the add-on, remove its file")
-    playbook("mark_uninstall", "-e", "addon_name=mail-relay", "--check", expected="goes: Deployment mail/mail-relay")
+    print_heading("8. Uninstall mail-relay: preview the uninstall, request it, and remove the definition")
+    playbook("mark_uninstall", "-e", "addon_name=mail-relay", "--check", expected="delete: Deployment mail/mail-relay")
     playbook("mark_uninstall", "-e", "addon_name=mail-relay")
     remove("addons/mail-relay.yaml")
-    commit("No mail relay any more")
+    commit("Uninstall mail-relay")
     playbook("sync", "-e", "addon_only=mail-relay", expected="uninstalled")
 
-    chapter("9. Sync everything again: nothing changed, so neither helm nor kustomize starts, and nothing is written")
+    print_heading("9. Sync again. Nothing has changed, so the sync writes nothing")
     output = playbook("sync", "-v", hidden=EVERYTHING, expected=r"\bchanged=0\b")
     if set(re.findall(r'"started": (\[[^]]*\])', output)) != {"[]"}:
-        raise StepError(1, "a sync without changes started helm or kustomize")
-    print("  changed: nothing; started: nothing", flush=True)
+        raise StepError(1, "a sync without changes ran helm or kustomize")
+    print("  no changes; helm and kustomize did not run", flush=True)
     run([kubectl, "get", "radd"], hidden=NOTHING)
 
     print(
         f"""
-All this took {time.monotonic() - started:.0f} seconds. The cluster keeps running. In this folder:
+The demo took {time.monotonic() - started:.0f} seconds. The cluster is still running. To explore it, run:
 
   export KUBECONFIG="$PWD/{KUBECONFIG.relative_to(ROOT)}"
-  alias kubectl={shlex.quote(kubectl)}
-  kubectl get radd -o wide        the add-ons;  kubectl describe radd dashboard
-  {REPOSITORY.relative_to(ROOT)}              the repository: edit, commit, and repeat step 2 or 3
-  python -m http.server --bind 127.0.0.1 --directory {CHARTS.relative_to(ROOT)} {port}    serves the charts again
-  make demo-down                  ends the cluster and removes both""",
+  export PATH="$PWD/{BINARIES.relative_to(ROOT)}:$PATH"
+  kubectl describe radd dashboard
+
+To try your own changes, commit them in {REPOSITORY.relative_to(ROOT)}, then run:
+
+  export ANSIBLE_CONFIG="$PWD/ansible-dev.cfg"
+  .venv/bin/ansible-playbook rendimiento.addons.sync -e @{VARIABLES.relative_to(ROOT)} --check --diff
+
+The certificates chart is cached. If you clear the cache, serve the chart repository again:
+
+  python3 -m http.server --bind 127.0.0.1 --directory {CHARTS.relative_to(ROOT)} {port}
+
+Next, follow docs/tutorial.md. To stop the cluster and delete {DEMO.relative_to(ROOT)}, run: make demo-down""",
         flush=True,
     )
 
 
 def main() -> int:
+    """Run or stop the demo, and return the exit code."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--down", action="store_true", help="end the demo's cluster and remove its folder")
+    parser.add_argument("--down", action="store_true", help="stop the demo's cluster and delete its directory")
     arguments = parser.parse_args()
     try:
         if arguments.down:
             stop_cluster()
         else:
-            tell()
-    except StepError as failure:
-        print(f"The demo stops here: {failure}.", file=sys.stderr)
-        return failure.exit_code
-    except subprocess.CalledProcessError as failure:
-        print(f"The demo stops here: {failure}", file=sys.stderr)
-        return failure.returncode
+            run_demo()
+    except StepError as error:
+        print(f"The demo failed: {error}.", file=sys.stderr)
+        return error.exit_code
+    except subprocess.CalledProcessError as error:
+        print(f"The demo failed: {error}", file=sys.stderr)
+        return error.returncode
     except KeyboardInterrupt:
         return 130
     return 0

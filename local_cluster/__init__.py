@@ -1,12 +1,4 @@
-"""A real Kubernetes API on this machine, for the demo and the tests: no containers, no root, nothing but processes.
-
-from local_cluster import Cluster
-
-cluster = Cluster(folder)
-cluster.up()
-subprocess.run([cluster.programs["kubectl"], "--kubeconfig", cluster.kubeconfig, "get", "nodes"])
-cluster.down()
-"""
+"""A local Kubernetes control plane for the demo and the tests. See README.md for usage."""
 
 from .cluster import Cluster, ComponentStatus, Status
 from .errors import LocalClusterError

@@ -1,13 +1,13 @@
 ---
-# What the API server writes to DIR/audit.log: every request by people and tests, once, when it is answered.
+# Log each user request to DIR/audit.log once, when the response is complete.
 #
-# Rules look at who sends a request, never at whom it impersonates: nothing that a user does in another's name is lost.
+# Rules match the authenticated user, not the impersonated user, so impersonated requests are always logged.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived, ResponseStarted, Panic]
 omitManagedFields: true
 rules:
-  # The cluster's own machinery, and this package (certificates.py gives it a name of its own).
+  # Skip the cluster components and this package (see certificates.py).
   - level: None
     users:
       - kubelet
@@ -15,7 +15,7 @@ rules:
       - system:apiserver
       - system:kube-controller-manager
       - system:kube-scheduler
-  # "Are you ready?" without credentials.
+  # Skip anonymous readiness checks.
   - level: None
     users: ["system:anonymous"]
     nonResourceURLs: ["/readyz"]

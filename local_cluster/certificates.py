@@ -1,4 +1,4 @@
-"""Generate the certificates and keys of a cluster."""
+"""The certificates and keys of a cluster."""
 
 from __future__ import annotations
 
@@ -17,17 +17,16 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from .users import USERS
 
-# Longer than any local cluster is kept, so nothing needs renewal.
+# Long enough that certificates never need renewal.
 LIFETIME = timedelta(days=3650)
 # Tolerates a clock that is set back, for example after a suspend.
 CLOCK_SKEW = timedelta(hours=1)
 
-# The first address of the service network, at which pods would find the API server.
+# The ClusterIP of the `kubernetes` Service, which is the first address in the service CIDR.
 API_SERVICE_ADDRESS = "10.96.0.1"
 
-# Clients besides the users: the components, and this package itself as `local-cluster`, so that neither its requests
-# nor theirs are taken for a user's (see audit-policy.yaml). The controller manager may do everything in its own name:
-# service accounts for each controller would cost start-up time and prove nothing here.
+# The components and this package have their own identities, so that audit-policy.yaml can exclude their requests.
+# The controller manager uses `system:masters`, because a service account per controller would slow down startup.
 COMPONENT_CLIENTS: dict[str, tuple[str, tuple[str, ...]]] = {
     "kube-controller-manager": ("system:kube-controller-manager", ("system:masters",)),
     "kube-scheduler": ("system:kube-scheduler", ("system:masters",)),
@@ -50,87 +49,95 @@ API_SERVER_HOSTS = [
 class Certificates:
     """The PEM files of one cluster.
 
-    etcd and the aggregation layer have authorities of their own: with a shared one, any user's certificate would open
-    etcd, or could speak for any other user.
+    etcd and the aggregation layer have separate CAs. With a shared CA, any user certificate could access etcd or
+    impersonate other users.
     """
 
-    folder: Path
+    directory: Path
 
     @property
-    def authority(self) -> Path:
-        return self.certificate("cluster-ca")
+    def ca_cert(self) -> Path:
+        """The certificate of the cluster CA."""
+        return self.cert_path("cluster-ca")
 
     @property
-    def etcd_authority(self) -> Path:
-        return self.certificate("etcd-ca")
+    def etcd_ca_cert(self) -> Path:
+        """The certificate of the etcd CA."""
+        return self.cert_path("etcd-ca")
 
     @property
-    def front_proxy_authority(self) -> Path:
-        return self.certificate("front-proxy-ca")
+    def front_proxy_ca_cert(self) -> Path:
+        """The certificate of the aggregation layer CA."""
+        return self.cert_path("front-proxy-ca")
 
     @property
     def service_account_key(self) -> Path:
-        return self.key("service-accounts")
+        """The private key that signs service account tokens."""
+        return self.key_path("service-accounts")
 
     @property
     def service_account_public_key(self) -> Path:
-        return self.folder / "service-accounts.pub"
+        """The public key that verifies service account tokens."""
+        return self.directory / "service-accounts.pub"
 
-    def certificate(self, name: str) -> Path:
-        return self.folder / f"{name}.crt"
+    def cert_path(self, name: str) -> Path:
+        """Return the path of the named certificate."""
+        return self.directory / f"{name}.crt"
 
-    def key(self, name: str) -> Path:
-        return self.folder / f"{name}.key"
+    def key_path(self, name: str) -> Path:
+        """Return the path of the named private key."""
+        return self.directory / f"{name}.key"
 
-    def exist(self) -> bool:
-        return self.folder.is_dir()
+    def exists(self) -> bool:
+        """Return True if the files have been generated."""
+        return self.directory.is_dir()
 
     def generate(self) -> None:
         """Generate all files, unless they exist. The keys of the CAs are never written."""
-        if self.exist():
+        if self.exists():
             return
-        partial = Certificates(self.folder.with_name(f"{self.folder.name}.partial"))
-        shutil.rmtree(partial.folder, ignore_errors=True)
-        partial.folder.mkdir(mode=0o700)
+        partial = Certificates(self.directory.with_name(f"{self.directory.name}.partial"))
+        shutil.rmtree(partial.directory, ignore_errors=True)
+        partial.directory.mkdir(mode=0o700)
 
-        cluster = _Authority("cluster-ca", partial)
+        cluster = _CertificateAuthority("cluster-ca", partial)
         cluster.issue("kube-apiserver", "kube-apiserver", hosts=API_SERVER_HOSTS)
         cluster.issue("kubelet-server", "kubelet", hosts=LOOPBACK_HOSTS)
         for user, groups in USERS.items():
             cluster.issue(user, user, groups)
         for file, (name, groups) in COMPONENT_CLIENTS.items():
             cluster.issue(file, name, groups)
-        etcd = _Authority("etcd-ca", partial)
+        etcd = _CertificateAuthority("etcd-ca", partial)
         etcd.issue("etcd", "etcd", hosts=LOOPBACK_HOSTS)
         etcd.issue("etcd-client", "kube-apiserver")
-        _Authority("front-proxy-ca", partial).issue("front-proxy-client", "front-proxy-client")
+        _CertificateAuthority("front-proxy-ca", partial).issue("front-proxy-client", "front-proxy-client")
         public_key = _write_new_key(partial.service_account_key).public_key()
         partial.service_account_public_key.write_bytes(
             public_key.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
         )
-        partial.folder.rename(self.folder)
+        partial.directory.rename(self.directory)
 
 
-class _Authority:
+class _CertificateAuthority:
     """A self-signed CA. Its certificates have the extensions that Python 3.13 requires by default."""
 
     def __init__(self, name: str, files: Certificates) -> None:
         self._files = files
         self._key = ec.generate_private_key(ec.SECP256R1())
-        self._name = _subject(f"local-cluster-{name}")
+        self._name = _build_subject(f"local-cluster-{name}")
         builder = self._builder(self._name, self._key).add_extension(x509.BasicConstraints(True, None), critical=True)
-        self._sign(name, builder.add_extension(_key_usage(ca=True), critical=True))
+        self._sign(name, builder.add_extension(_build_key_usage(ca=True), critical=True))
 
     def issue(self, file: str, name: str, groups: Sequence[str] = (), hosts: Sequence[str] = ()) -> None:
-        """Write a key and its certificate: for a server if `hosts` is given, otherwise for a client."""
+        """Write a key and a server certificate for `hosts`, or a client certificate if there are no hosts."""
         purpose = ExtendedKeyUsageOID.SERVER_AUTH if hosts else ExtendedKeyUsageOID.CLIENT_AUTH
         builder = (
-            self._builder(_subject(name, groups), _write_new_key(self._files.key(file)))
-            .add_extension(_key_usage(ca=False), critical=True)
+            self._builder(_build_subject(name, groups), _write_new_key(self._files.key_path(file)))
+            .add_extension(_build_key_usage(ca=False), critical=True)
             .add_extension(x509.ExtendedKeyUsage([purpose]), critical=False)
         )
         if hosts:
-            builder = builder.add_extension(x509.SubjectAlternativeName(map(_host, hosts)), critical=False)
+            builder = builder.add_extension(x509.SubjectAlternativeName(map(_build_san, hosts)), critical=False)
         self._sign(file, builder)
 
     def _builder(self, subject: x509.Name, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuilder:
@@ -148,7 +155,7 @@ class _Authority:
         )
 
     def _sign(self, file: str, builder: x509.CertificateBuilder) -> None:
-        self._files.certificate(file).write_bytes(builder.sign(self._key, hashes.SHA256()).public_bytes(Encoding.PEM))
+        self._files.cert_path(file).write_bytes(builder.sign(self._key, hashes.SHA256()).public_bytes(Encoding.PEM))
 
 
 def _write_new_key(path: Path) -> ec.EllipticCurvePrivateKey:
@@ -158,17 +165,17 @@ def _write_new_key(path: Path) -> ec.EllipticCurvePrivateKey:
     return key
 
 
-def _subject(name: str, groups: Sequence[str] = ()) -> x509.Name:
+def _build_subject(name: str, groups: Sequence[str] = ()) -> x509.Name:
     """Build a subject. Kubernetes reads the user from the common name and the groups from the organizations."""
     organizations = [x509.NameAttribute(NameOID.ORGANIZATION_NAME, group) for group in groups]
     return x509.Name([*organizations, x509.NameAttribute(NameOID.COMMON_NAME, name)])
 
 
-def _host(host: str) -> x509.GeneralName:
+def _build_san(host: str) -> x509.GeneralName:
     return x509.IPAddress(ipaddress.ip_address(host)) if host[0].isdigit() else x509.DNSName(host)
 
 
-def _key_usage(*, ca: bool) -> x509.KeyUsage:
+def _build_key_usage(*, ca: bool) -> x509.KeyUsage:
     return x509.KeyUsage(
         digital_signature=True,
         key_cert_sign=ca,

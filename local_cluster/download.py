@@ -1,4 +1,4 @@
-"""Download conda-forge packages, verify them, and keep their binaries."""
+"""Download and verification of binaries from conda-forge."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from rattler import Channel, Client, Gateway, RepoDataRecord, Subdir, package_st
 from rattler.exceptions import GatewayError, InvalidChannelError, InvalidMatchSpecError
 
 from .errors import DownloadError, DownloadFailure
-from .locks import exclusive
-from .progress import Progress
+from .locks import exclusive_lock
+from .progress import ProgressCallback
 
 CHANNEL = "conda-forge"
 MEGABYTE = 10**6
-SECONDS_BETWEEN_REPORTS = 2.0
-SECONDS_WITHOUT_DATA = 60.0
-SECONDS_FOR_INDEX = 300.0
+PROGRESS_INTERVAL_SECONDS = 2.0
+STALL_TIMEOUT_SECONDS = 60.0
+INDEX_TIMEOUT_SECONDS = 300.0
 # The archive and everything in it are on disk at the same time. Go binaries unpack to about six times their size.
 DISK_PER_ARCHIVE_BYTE = 8
 
@@ -50,8 +50,8 @@ class Package:
         return all((self.directory(cache) / name).exists() for name in self.binaries)
 
 
-def install(packages: Sequence[Package], cache: Path, progress: Progress) -> None:
-    """Put the binaries of the missing packages into the cache.
+def install(packages: Sequence[Package], cache: Path, on_progress: ProgressCallback) -> None:
+    """Download the missing packages and store their binaries in the cache.
 
     A binary appears only when it is complete, so an interrupted call can be repeated. Concurrent calls wait for each
     other. LOCAL_CLUSTER_CHANNEL can name a mirror of the channel.
@@ -64,21 +64,21 @@ def install(packages: Sequence[Package], cache: Path, progress: Progress) -> Non
     scratch = cache / "partial"
     try:
         cache.mkdir(parents=True, exist_ok=True)
-        with exclusive(cache / "lock", lambda: progress("waiting for another download to finish")):
+        with exclusive_lock(cache / "lock", lambda: on_progress("waiting for another download to finish")):
             # A killed download may have left files behind.
             shutil.rmtree(scratch, ignore_errors=True)
             try:
                 missing = [package for package in packages if not package.is_installed(cache)]
-                asyncio.run(_install(missing, cache, scratch, progress))
+                asyncio.run(_install(missing, cache, scratch, on_progress))
             finally:
                 shutil.rmtree(scratch, ignore_errors=True)
     except OSError as error:
         raise _storage_error(cache, str(error)) from error
 
 
-async def _install(packages: Sequence[Package], cache: Path, scratch: Path, progress: Progress) -> None:
+async def _install(packages: Sequence[Package], cache: Path, scratch: Path, on_progress: ProgressCallback) -> None:
     client = Client.default_client()
-    records = await _look_up(packages, client, scratch / "index", progress)
+    records = await _find_builds(packages, client, scratch / "index", on_progress)
     needed = DISK_PER_ARCHIVE_BYTE * max((record.size or 0 for record in records), default=0)
     if (free := shutil.disk_usage(cache).free) < needed:
         raise _storage_error(cache, f"{free // MEGABYTE} MB free, {needed // MEGABYTE} MB needed")
@@ -86,8 +86,8 @@ async def _install(packages: Sequence[Package], cache: Path, scratch: Path, prog
         unpacked = scratch / package.name
         archive = scratch / record.file_name
         label = f"[{number}/{len(packages)}] {package}"
-        await _download(record, client, archive, label, progress)
-        progress(f"{label}: unpacking")
+        await _download(record, client, archive, label, on_progress)
+        on_progress(f"{label}: unpacking")
         package_streaming.extract(archive, unpacked)
         package.directory(cache).mkdir(exist_ok=True)
         for name in package.binaries:
@@ -96,22 +96,22 @@ async def _install(packages: Sequence[Package], cache: Path, scratch: Path, prog
         archive.unlink()
 
 
-async def _look_up(
-    packages: Sequence[Package], client: Client, index: Path, progress: Progress
+async def _find_builds(
+    packages: Sequence[Package], client: Client, index: Path, on_progress: ProgressCallback
 ) -> list[RepoDataRecord]:
     """Return the newest build of each package for this platform."""
     channel, subdir = os.environ.get("LOCAL_CLUSTER_CHANNEL") or CHANNEL, Subdir.current()
-    progress(f"looking up {', '.join(map(str, packages))} in {channel}")
+    on_progress(f"looking up {', '.join(map(str, packages))} in {channel}")
     specs = [f"{package.name} =={package.version}" for package in packages]
     try:
         query = Gateway(index, client=client).query([Channel(channel)], [subdir], specs, recursive=False)
-        found = [record for records in await asyncio.wait_for(query, SECONDS_FOR_INDEX) for record in records]
+        builds = [record for records in await asyncio.wait_for(query, INDEX_TIMEOUT_SECONDS) for record in records]
     except (GatewayError, TimeoutError) as error:
         raise _transfer_error(f"cannot read the package index of {channel}", error) from error
     except (InvalidChannelError, InvalidMatchSpecError) as error:
-        message = f"invalid channel or version: {_cause(error)}. Check the LOCAL_CLUSTER_* variables."
+        message = f"invalid channel or version: {_format_cause(error)}. Check the LOCAL_CLUSTER_* variables."
         raise DownloadError(DownloadFailure.UNAVAILABLE, message) from error
-    newest = {record.name.normalized: record for record in sorted(found, key=lambda record: record.build_number)}
+    newest = {record.name.normalized: record for record in sorted(builds, key=lambda record: record.build_number)}
     if unavailable := [str(package) for package in packages if package.name not in newest]:
         raise DownloadError(
             DownloadFailure.UNAVAILABLE,
@@ -121,21 +121,23 @@ async def _look_up(
     return [newest[package.name] for package in packages]
 
 
-async def _download(record: RepoDataRecord, client: Client, archive: Path, label: str, progress: Progress) -> None:
+async def _download(
+    record: RepoDataRecord, client: Client, archive: Path, label: str, on_progress: ProgressCallback
+) -> None:
     """Save the archive and compare it with the SHA-256 checksum in the channel's index."""
     total = f"{(record.size or 0) / MEGABYTE:.0f} MB"
-    progress(f"{label}: downloading {total}")
+    on_progress(f"{label}: downloading {total}")
     archive.parent.mkdir(exist_ok=True)
     archive.touch()
     transfer = asyncio.ensure_future(package_streaming.download_to_path(client, record.url, archive))
     size, last_growth = 0, time.monotonic()
-    while not (await asyncio.wait([transfer], timeout=SECONDS_BETWEEN_REPORTS))[0]:
+    while not (await asyncio.wait([transfer], timeout=PROGRESS_INTERVAL_SECONDS))[0]:
         if archive.stat().st_size > size:
             size, last_growth = archive.stat().st_size, time.monotonic()
-        elif time.monotonic() - last_growth > SECONDS_WITHOUT_DATA:
+        elif time.monotonic() - last_growth > STALL_TIMEOUT_SECONDS:
             transfer.cancel()
             raise _transfer_error(f"cannot download {record.file_name}", TimeoutError())
-        progress(f"{label}: {size / MEGABYTE:.0f} of {total}")
+        on_progress(f"{label}: {size / MEGABYTE:.0f} of {total}")
     if error := transfer.exception():
         raise _transfer_error(f"cannot download {record.file_name}", error) from error
     with archive.open("rb") as content:
@@ -149,10 +151,10 @@ async def _download(record: RepoDataRecord, client: Client, archive: Path, label
 
 def _transfer_error(action: str, error: BaseException) -> Exception:
     """Classify a failed transfer. rattler reports a full disk only in the text of its error."""
-    cause = _cause(error)
-    for number in (errno.ENOSPC, errno.EDQUOT):
-        if f"os error {number}" in cause or os.strerror(number) in cause:
-            return OSError(number, os.strerror(number))
+    cause = _format_cause(error)
+    for code in (errno.ENOSPC, errno.EDQUOT):
+        if f"os error {code}" in cause or os.strerror(code) in cause:
+            return OSError(code, os.strerror(code))
     return DownloadError(
         DownloadFailure.NETWORK,
         f"{action}: {cause}. Check your network and proxy settings, then run the command again. "
@@ -160,7 +162,7 @@ def _transfer_error(action: str, error: BaseException) -> Exception:
     )
 
 
-def _cause(error: BaseException) -> str:
+def _format_cause(error: BaseException) -> str:
     return " ".join(str(error).split()) or "timed out"
 
 

@@ -1,4 +1,4 @@
-"""What can go wrong, as one tree of exceptions; only `__main__` turns them into text and an exit code."""
+"""Exceptions raised by the local cluster."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from enum import Enum, auto
 
 
 class LocalClusterError(Exception):
-    """Base of everything this package raises on purpose. Its text is meant for people."""
+    """Base class for the errors of this package. The message is shown to the user."""
 
 
-class FolderError(LocalClusterError):
-    """The folder cannot hold a cluster."""
+class DirectoryError(LocalClusterError):
+    """The directory cannot be used for a cluster."""
 
 
 class DownloadFailure(Enum):
@@ -31,15 +31,15 @@ class DownloadError(LocalClusterError):
 
 
 class StartError(LocalClusterError):
-    """A component did not come up. The text ends with the last lines of its log."""
+    """A component failed to start. The message includes the end of its log."""
 
 
-class PortTakenError(StartError):
-    """A component did not come up because another program listens on its port."""
+class PortInUseError(StartError):
+    """A component failed to start because its port is in use."""
 
 
 class StopError(LocalClusterError):
-    """A process is still there after SIGKILL."""
+    """A process is still running after SIGKILL."""
 
 
 class RequestError(LocalClusterError):

@@ -1,4 +1,4 @@
-"""Writes kubeconfig files. Everything is embedded, so a file works wherever it is copied on this machine."""
+"""Self-contained kubeconfig files with embedded certificates and keys."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ clusters:
 - name: local-cluster
   cluster:
     server: {server}
-    certificate-authority-data: {authority}
+    certificate-authority-data: {ca_cert}
 users:
 - name: {user}
   user:
@@ -31,21 +31,21 @@ users:
 
 
 def write(path: Path, server: str, certificates: Certificates, client: str) -> None:
-    """Replaces the file at once, since somebody may be reading it."""
+    """Write a kubeconfig atomically, because another process may be reading it."""
     text = TEMPLATE.format(
         user=client,
         server=server,
-        authority=_embedded(certificates.authority),
-        certificate=_embedded(certificates.certificate(client)),
-        key=_embedded(certificates.key(client)),
+        ca_cert=_read_base64(certificates.ca_cert),
+        certificate=_read_base64(certificates.cert_path(client)),
+        key=_read_base64(certificates.key_path(client)),
     )
-    unfinished = path.with_name(f".{path.name}.unfinished")
-    # Never readable for others, not even for the moment before a chmod.
-    unfinished.unlink(missing_ok=True)
-    with os.fdopen(os.open(unfinished, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
+    temporary = path.with_name(f".{path.name}.tmp")
+    # Set the mode at creation, so that other users can never read the key.
+    temporary.unlink(missing_ok=True)
+    with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
         file.write(text)
-    unfinished.rename(path)
+    temporary.rename(path)
 
 
-def _embedded(file: Path) -> str:
+def _read_base64(file: Path) -> str:
     return b64encode(file.read_bytes()).decode()

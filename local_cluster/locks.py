@@ -1,4 +1,4 @@
-"""Files as locks between processes: one download at a time, one `up` or `down` per cluster at a time."""
+"""File locks that serialize downloads, and the starts and stops of a cluster."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from .progress import SECONDS_BETWEEN_LINES
+from .progress import PROGRESS_INTERVAL_SECONDS
 
 
 @contextmanager
-def exclusive(path: Path, on_wait: Callable[[], None]) -> Iterator[int]:
-    """Holds the lock, and gives its descriptor: a process that inherits it holds the lock too, until it closes it.
+def exclusive_lock(path: Path, on_wait: Callable[[], None]) -> Iterator[int]:
+    """Hold an exclusive lock and yield its file descriptor. Call `on_wait` periodically while waiting for the lock.
 
-    The system releases the lock when its holders end, however they end. `on_wait` is called again and again while
-    somebody else holds it.
+    A child process that inherits the descriptor also holds the lock. The kernel releases the lock when all holders have
+    closed the descriptor or exited.
     """
     descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
     try:
-        told = -SECONDS_BETWEEN_LINES
-        while not _take(descriptor):
-            if time.monotonic() - told >= SECONDS_BETWEEN_LINES:
-                told = time.monotonic()
+        last_report = -PROGRESS_INTERVAL_SECONDS
+        while not _try_lock(descriptor):
+            if time.monotonic() - last_report >= PROGRESS_INTERVAL_SECONDS:
+                last_report = time.monotonic()
                 on_wait()
             time.sleep(0.02)
         yield descriptor
@@ -32,7 +32,7 @@ def exclusive(path: Path, on_wait: Callable[[], None]) -> Iterator[int]:
         os.close(descriptor)
 
 
-def _take(descriptor: int) -> bool:
+def _try_lock(descriptor: int) -> bool:
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:

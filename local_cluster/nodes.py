@@ -1,4 +1,4 @@
-"""Register three simulated nodes and keep them ready. They are large enough for every test."""
+"""Three simulated nodes with enough capacity for every test."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{LEASE_NAMESPACE}/leases"
 
 def reset_leases(api: ApiClient) -> None:
     """Delete the leases of an earlier start, so that a lease proves that the new kubelet simulator is running."""
-    # The API server would create the namespace only after a while.
+    # The API server creates this namespace asynchronously, so it may not exist yet.
     api.apply(
         f"/api/v1/namespaces/{LEASE_NAMESPACE}",
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": LEASE_NAMESPACE}},
@@ -40,10 +40,10 @@ def heartbeat(api: ApiClient, kubelet_port: int) -> None:
     for name in NAMES:
         node = existing.get(name)
         if node is None:
-            api.apply(f"{NODES}/{name}", _node(name))
+            api.apply(f"{NODES}/{name}", _build_node(name))
         if node is None or not _is_ready(node) or _kubelet_port(node) != kubelet_port:
-            api.patch(f"{NODES}/{name}/status", {"status": _ready_status(kubelet_port)})
-        api.apply(f"{LEASES}/{name}", _lease(name))
+            api.patch(f"{NODES}/{name}/status", {"status": _build_ready_status(kubelet_port)})
+        api.apply(f"{LEASES}/{name}", _build_lease(name))
 
 
 def are_ready(api: ApiClient) -> bool:
@@ -64,7 +64,7 @@ def write_default_log(path: Path) -> None:
         path.write_text("".join(f"line {number} of the log\n" for number in range(1, DEFAULT_LOG_LINES + 1)))
 
 
-def _node(name: str) -> dict[str, Any]:
+def _build_node(name: str) -> dict[str, Any]:
     machine = platform.machine()
     labels = {
         "kubernetes.io/hostname": name,
@@ -75,7 +75,7 @@ def _node(name: str) -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}}
 
 
-def _ready_status(kubelet_port: int) -> dict[str, Any]:
+def _build_ready_status(kubelet_port: int) -> dict[str, Any]:
     now = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     states = {"Ready": "True", "MemoryPressure": "False", "DiskPressure": "False", "PIDPressure": "False"}
     return {
@@ -91,7 +91,7 @@ def _ready_status(kubelet_port: int) -> dict[str, Any]:
     }
 
 
-def _lease(name: str) -> dict[str, Any]:
+def _build_lease(name: str) -> dict[str, Any]:
     now = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
     return {
         "apiVersion": "coordination.k8s.io/v1",
@@ -102,7 +102,8 @@ def _lease(name: str) -> dict[str, Any]:
 
 
 def _is_ready(node: dict[str, Any]) -> bool:
-    return any(each["type"] == "Ready" and each["status"] == "True" for each in node["status"].get("conditions", []))
+    conditions = node["status"].get("conditions", [])
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
 def _kubelet_port(node: dict[str, Any]) -> int:

@@ -1,4 +1,4 @@
-"""Decide what happens next to a simulated pod. README.md lists the labels and annotations that control it."""
+"""The lifecycle of a simulated pod. README.md lists the labels and annotations that control it."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from .nodes import ADDRESS
 
 Pod = dict[str, Any]
 
-OUTCOME = "test.io/outcome"
+OUTCOME_LABEL = "test.io/outcome"
 SECONDS_PER_UNIT = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
-FAILED = {"exitCode": 3, "reason": "Error", "message": f"failed as its label {OUTCOME} asks"}
+FAILED = {"exitCode": 3, "reason": "Error", "message": f"simulated failure (label {OUTCOME_LABEL})"}
 COMPLETED = {"exitCode": 0, "reason": "Completed"}
-CRASHING = {"reason": "CrashLoopBackOff", "message": f"crashes as its label {OUTCOME} asks"}
+CRASHING = {"reason": "CrashLoopBackOff", "message": f"simulated crash (label {OUTCOME_LABEL})"}
 
 
 class Event(Enum):
-    """A step in the life of a pod."""
+    """A step in the pod lifecycle."""
 
     START = auto()
     CRASH = auto()
@@ -40,7 +40,7 @@ class Transition:
 def next_transition(pod: Pod) -> Transition | None:
     """Return the next transition of a scheduled pod, or None if the pod stays as it is."""
     metadata, status = pod["metadata"], pod["status"]
-    outcome = metadata.get("labels", {}).get(OUTCOME)
+    outcome = metadata.get("labels", {}).get(OUTCOME_LABEL)
     if "deletionTimestamp" in metadata:
         # With a grace period of zero, only finalizers keep the pod.
         return Transition(Event.TERMINATE) if metadata.get("deletionGracePeriodSeconds") else None
@@ -48,23 +48,18 @@ def next_transition(pod: Pod) -> Transition | None:
         return None
     if outcome == "unready":
         return Transition(Event.CRASH) if status["phase"] == "Pending" else None
-    if not any(each["type"] == "Ready" and each["status"] == "True" for each in status.get("conditions", [])):
-        return Transition(Event.START, _seconds(pod, "test.io/ready-after"))
+    conditions = status.get("conditions", [])
+    if not any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions):
+        return Transition(Event.START, _parse_delay(pod, "test.io/ready-after"))
     if outcome == "fail":
-        return Transition(Event.FAIL, _seconds(pod, "test.io/after") or 0.1)
+        return Transition(Event.FAIL, _parse_delay(pod, "test.io/after") or 0.1)
     if outcome != "hang" and pod["spec"]["restartPolicy"] != "Always":
-        return Transition(Event.SUCCEED, _seconds(pod, "test.io/after"))
+        return Transition(Event.SUCCEED, _parse_delay(pod, "test.io/after"))
     return None
 
 
-def status_after(event: Event, pod: Pod, now: str) -> dict[str, Any]:
-    """Return the strategic merge patch of the pod's status for an event other than TERMINATE.
-
-    Args:
-        event: The event that happens.
-        pod: The live pod.
-        now: The current time in RFC 3339 format.
-    """
+def build_status_patch(event: Event, pod: Pod, now: str) -> dict[str, Any]:
+    """Return the strategic merge patch of the pod status for any event except TERMINATE. `now` is an RFC 3339 time."""
     spec, started = pod["spec"], pod["status"].get("startTime", now)
     times = {"startedAt": started, "finishedAt": now}
     readiness = ["ContainersReady", "Ready"]
@@ -74,16 +69,21 @@ def status_after(event: Event, pod: Pod, now: str) -> dict[str, Any]:
         )
         return {
             "phase": phase,
-            "conditions": _conditions(readiness, now, unmet=reason),
-            "containerStatuses": [_container(each, {"terminated": result | times}) for each in spec["containers"]],
+            "conditions": _conditions(readiness, now, reason=reason),
+            "containerStatuses": [
+                _container_status(container, {"terminated": result | times}) for container in spec["containers"]
+            ],
         }
     running: dict[str, Any] = {"running": {"startedAt": now}}
     if event is Event.CRASH:
-        conditions = _conditions(readiness, now, unmet="ContainersNotReady")
-        containers = [_container(each, {"waiting": CRASHING}) | {"restartCount": 1} for each in spec["containers"]]
+        conditions = _conditions(readiness, now, reason="ContainersNotReady")
+        containers = [
+            _container_status(container, {"waiting": CRASHING}) | {"restartCount": 1}
+            for container in spec["containers"]
+        ]
     else:
         conditions = _conditions([*readiness, *(gate["conditionType"] for gate in spec.get("readinessGates", []))], now)
-        containers = [_container(each, running) for each in spec["containers"]]
+        containers = [_container_status(container, running) for container in spec["containers"]]
     address = ADDRESS if spec.get("hostNetwork") else _pod_address(pod)
     return {
         "phase": "Running",
@@ -91,9 +91,11 @@ def status_after(event: Event, pod: Pod, now: str) -> dict[str, Any]:
         "conditions": [*_conditions(["Initialized"], now), *conditions],
         "containerStatuses": containers,
         "initContainerStatuses": [
-            _container(each, running if each.get("restartPolicy") == "Always" else {"terminated": COMPLETED | times})
+            _container_status(
+                container, running if container.get("restartPolicy") == "Always" else {"terminated": COMPLETED | times}
+            )
             | {"ready": True}
-            for each in spec.get("initContainers", [])
+            for container in spec.get("initContainers", [])
         ],
         "hostIP": ADDRESS,
         "hostIPs": [{"ip": ADDRESS}],
@@ -102,18 +104,18 @@ def status_after(event: Event, pod: Pod, now: str) -> dict[str, Any]:
     }
 
 
-def _seconds(pod: Pod, annotation: str) -> float:
+def _parse_delay(pod: Pod, annotation: str) -> float:
     duration = pod["metadata"].get("annotations", {}).get(annotation, "")
     parts = re.findall(r"(\d+(?:\.\d+)?)(ms|s|m|h)", duration)
     return sum(float(number) * SECONDS_PER_UNIT[unit] for number, unit in parts)
 
 
-def _conditions(types: Sequence[str], now: str, unmet: str | None = None) -> list[dict[str, Any]]:
-    """Build conditions that are true, or false for the reason `unmet`. A null reason removes an earlier one."""
-    return [{"type": name, "status": str(not unmet), "reason": unmet, "lastTransitionTime": now} for name in types]
+def _conditions(types: Sequence[str], now: str, reason: str | None = None) -> list[dict[str, Any]]:
+    """Build true conditions, or false conditions if a reason is given. A null reason clears the previous reason."""
+    return [{"type": name, "status": str(not reason), "reason": reason, "lastTransitionTime": now} for name in types]
 
 
-def _container(container: dict[str, Any], state: dict[str, Any]) -> dict[str, Any]:
+def _container_status(container: dict[str, Any], state: dict[str, Any]) -> dict[str, Any]:
     return {
         "name": container["name"],
         "image": container["image"],

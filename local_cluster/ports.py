@@ -1,4 +1,4 @@
-"""The TCP ports of one cluster, all on 127.0.0.1: chosen once, kept over restarts while they are free."""
+"""Allocation of the TCP ports of a cluster."""
 
 from __future__ import annotations
 
@@ -10,54 +10,54 @@ from pathlib import Path
 
 from .errors import StartError
 
-# Below the range from which systems take ports for outgoing connections: those come and go, and would now and then
-# sit on a stopped cluster's port.
-RANGE = range(20000, 30000)
-PER_CLUSTER = 3
+# Stay below the ephemeral port range, so that outgoing connections do not take the ports of a stopped cluster.
+PORT_RANGE = range(20000, 30000)
+PORTS_PER_CLUSTER = 3
 
 
 @dataclass(frozen=True)
 class Ports:
-    """One port for each server that others connect to."""
+    """The listening ports of a cluster."""
 
     etcd: int
     api_server: int
     kubelet: int
 
 
-def recorded(record: Path) -> Ports | None:
-    """The ports of the last start, if there was one."""
+def load_ports(path: Path) -> Ports | None:
+    """Return the saved ports, or None if there are none."""
     try:
-        return Ports(**json.loads(record.read_text()))
+        return Ports(**json.loads(path.read_text()))
     except (OSError, ValueError, TypeError):
         return None
 
 
-def choose(record: Path) -> Ports:
-    """The recorded ports if all are free (kubeconfigs that were handed out stay valid), else new ones."""
-    ports = recorded(record)
+def choose_ports(path: Path) -> Ports:
+    """Reuse the saved ports if they are free, so that existing kubeconfigs stay valid. Otherwise save new ports."""
+    ports = load_ports(path)
     if ports is None or not all(is_free(port) for port in asdict(ports).values()):
-        ports = new()
-        record.write_text(json.dumps(asdict(ports)))
+        ports = find_free_ports()
+        path.write_text(json.dumps(asdict(ports)))
     return ports
 
 
-def new() -> Ports:
-    """A block of free ports, at random, so that clusters that start at the same moment seldom meet.
+def find_free_ports() -> Ports:
+    """Return a block of free ports, chosen at random so that clusters that start concurrently rarely conflict.
 
-    Blocks don't overlap: while one server of a cluster listens, no other cluster takes the port of one that is away.
+    Blocks do not overlap. While any component is listening, no other cluster takes the port of a stopped component.
     """
-    firsts = range(RANGE.start, RANGE.stop - PER_CLUSTER + 1, PER_CLUSTER)
-    for first in random.sample(firsts, k=len(firsts)):
-        block = range(first, first + PER_CLUSTER)
+    starts = range(PORT_RANGE.start, PORT_RANGE.stop - PORTS_PER_CLUSTER + 1, PORTS_PER_CLUSTER)
+    for start in random.sample(starts, k=len(starts)):
+        block = range(start, start + PORTS_PER_CLUSTER)
         if all(map(is_free, block)):
             return Ports(*block)
-    raise StartError(f"no {PER_CLUSTER} free ports in a row between {RANGE.start} and {RANGE.stop}")
+    raise StartError(f"cannot find {PORTS_PER_CLUSTER} consecutive free ports in {PORT_RANGE.start}-{PORT_RANGE.stop}")
 
 
 def is_free(port: int) -> bool:
+    """Return True if a server can bind to the port on 127.0.0.1."""
     with socket.socket() as probe:
-        # As servers do: a port whose connections only linger after a stop counts as free.
+        # The servers also set this option, so connections in TIME_WAIT do not block a port.
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
             probe.bind(("127.0.0.1", port))

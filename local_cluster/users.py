@@ -1,4 +1,4 @@
-"""Who uses the cluster, and what each of them may do."""
+"""The users of the cluster and their RBAC permissions."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any
 
 from .api_client import ApiClient
 
-# The users that get a kubeconfig, with the groups in their certificates. `system:masters` may do everything.
+# The users that get a kubeconfig, with the groups in their certificates. `system:masters` has all permissions.
 USERS: dict[str, tuple[str, ...]] = {
     "admin": ("system:masters",),
     "platform": (),
@@ -14,47 +14,46 @@ USERS: dict[str, tuple[str, ...]] = {
 }
 
 STATE_NAMESPACE = "rendimiento-system"
-ACTING_SERVICE_ACCOUNT = "rendimiento-addons"
+IMPERSONATED_SERVICE_ACCOUNT = "rendimiento-addons"
 ADDONS_GROUP = "rendimiento.ai"
 
 RBAC_GROUP = "rbac.authorization.k8s.io"
-READ = ["get", "list", "watch"]
-MANAGE = [*READ, "create", "update", "patch", "delete", "deletecollection"]
+READ_VERBS = ["get", "list", "watch"]
+MANAGE_VERBS = [*READ_VERBS, "create", "update", "patch", "delete", "deletecollection"]
 
 
-def grant_rights(api: ApiClient) -> None:
-    """Makes the state namespace and the users' roles; may be repeated."""
+def grant_permissions(api: ApiClient) -> None:
+    """Apply the state namespace and the roles and bindings of the users."""
     namespace = f"/api/v1/namespaces/{STATE_NAMESPACE}"
     api.apply(namespace, {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": STATE_NAMESPACE}})
     _grant(api, "platform", _platform_rules())
     _grant(api, "platform", _platform_namespace_rules(), STATE_NAMESPACE)
-    # Custom resources may join the built-in role `view` by a label on a role of their own.
+    # Add-ons can extend the built-in `view` role through ClusterRole aggregation.
     _bind(api, "viewer", "local-cluster-viewer-view", "view")
-    _let_viewer_read(api)
+    _grant_viewer_access(api)
 
 
-def _let_viewer_read(api: ApiClient) -> None:
-    """Lets the viewer read everything that the server has now, except Secrets.
+def _grant_viewer_access(api: ApiClient) -> None:
+    """Allow the viewer to read all current resources except Secrets.
 
-    RBAC cannot say "except", so the role lists what there is. Groups of custom resources that appear later are missing
-    until this is done again.
+    RBAC has no deny rules, so the role lists the existing API groups. Groups added later require another call.
     """
     groups = {group["name"] for group in api.get("/apis")["groups"]} | {ADDONS_GROUP}
     resources = [resource["name"] for resource in api.get("/api/v1")["resources"]]
-    # Of the subresources, only those that merely show something: a GET of `proxy` or `exec` does more than read.
+    # Allow only read-only subresources. A GET request to `proxy` or `exec` can have side effects.
     core = [name for name in resources if "/" not in name and name != "secrets"]
     _grant(
         api,
         "viewer",
         [
-            _rule([""], [*core, "*/status", "*/scale", "pods/log"], READ),
-            _rule(sorted(groups), ["*"], READ),
+            _rule([""], [*core, "*/status", "*/scale", "pods/log"], READ_VERBS),
+            _rule(sorted(groups), ["*"], READ_VERBS),
         ],
     )
 
 
 def namespaces_are_ready(api: ApiClient) -> bool:
-    """Whether pods can be created: the controllers have given each namespace its service account."""
+    """Return True if the initial namespaces have their default service accounts, which pods require."""
     return all(
         api.find(f"/api/v1/namespaces/{namespace}/serviceaccounts/default") is not None
         for namespace in ("default", STATE_NAMESPACE)
@@ -63,16 +62,16 @@ def namespaces_are_ready(api: ApiClient) -> bool:
 
 def _platform_rules() -> list[dict[str, Any]]:
     return [
-        _rule([ADDONS_GROUP], ["addons", "addons/status"], MANAGE),
+        _rule([ADDONS_GROUP], ["addons", "addons/status"], MANAGE_VERBS),
         _rule(["apiextensions.k8s.io"], ["customresourcedefinitions"], ["get"], [f"addons.{ADDONS_GROUP}"]),
     ]
 
 
 def _platform_namespace_rules() -> list[dict[str, Any]]:
     return [
-        _rule(["coordination.k8s.io"], ["leases"], MANAGE),
-        _rule([""], ["secrets"], MANAGE),
-        _rule([""], ["serviceaccounts"], ["get", "impersonate"], [ACTING_SERVICE_ACCOUNT]),
+        _rule(["coordination.k8s.io"], ["leases"], MANAGE_VERBS),
+        _rule([""], ["secrets"], MANAGE_VERBS),
+        _rule([""], ["serviceaccounts"], ["get", "impersonate"], [IMPERSONATED_SERVICE_ACCOUNT]),
     ]
 
 
@@ -82,7 +81,7 @@ def _rule(groups: list[str], resources: list[str], verbs: list[str], names: list
 
 
 def _grant(api: ApiClient, user: str, rules: list[dict[str, Any]], namespace: str | None = None) -> None:
-    """Gives the user a role of its own, in one namespace or in the whole cluster."""
+    """Apply and bind a Role for the user, or a ClusterRole if there is no namespace."""
     name = f"local-cluster-{user}"
     _apply(api, "Role", name, namespace, {"rules": rules})
     _bind(api, user, name, name, namespace)
@@ -90,16 +89,16 @@ def _grant(api: ApiClient, user: str, rules: list[dict[str, Any]], namespace: st
 
 def _bind(api: ApiClient, user: str, name: str, role: str, namespace: str | None = None) -> None:
     subject = {"apiGroup": RBAC_GROUP, "kind": "User", "name": user}
-    reference = {"apiGroup": RBAC_GROUP, "kind": _scoped("Role", namespace), "name": role}
+    reference = {"apiGroup": RBAC_GROUP, "kind": _scoped_kind("Role", namespace), "name": role}
     _apply(api, "RoleBinding", name, namespace, {"subjects": [subject], "roleRef": reference})
 
 
 def _apply(api: ApiClient, kind: str, name: str, namespace: str | None, content: dict[str, Any]) -> None:
-    kind = _scoped(kind, namespace)
-    place = "" if namespace is None else f"/namespaces/{namespace}"
-    head = {"apiVersion": f"{RBAC_GROUP}/v1", "kind": kind, "metadata": {"name": name}}
-    api.apply(f"/apis/{RBAC_GROUP}/v1{place}/{kind.lower()}s/{name}", {**head, **content})
+    kind = _scoped_kind(kind, namespace)
+    scope = "" if namespace is None else f"/namespaces/{namespace}"
+    manifest = {"apiVersion": f"{RBAC_GROUP}/v1", "kind": kind, "metadata": {"name": name}}
+    api.apply(f"/apis/{RBAC_GROUP}/v1{scope}/{kind.lower()}s/{name}", {**manifest, **content})
 
 
-def _scoped(kind: str, namespace: str | None) -> str:
+def _scoped_kind(kind: str, namespace: str | None) -> str:
     return f"Cluster{kind}" if namespace is None else kind

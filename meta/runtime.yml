@@ -1,9 +1,8 @@
 ---
-# 2.19 brought the trust model that this collection relies on: nothing an add-on contains is ever a template.
+# The template trust model of ansible-core 2.19 ensures that the content of an add-on is never templated.
 requires_ansible: ">=2.19.0"
 
-# For module_defaults. Cluster access options belong to addon_bootstrap and addon_definitions; the other steps of a run use
-# the login that addon_definitions left in the run directory.
+# The group for module_defaults.
 action_groups:
   addon:
     - addon_adopt

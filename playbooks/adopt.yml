@@ -1,10 +1,10 @@
 ---
-- name: Make an add-on of software that runs already
+- name: Adopt installed software as an add-on
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Write its definition, and prove that it renders what runs
+    - name: Generate the definition and compare it with the cluster
       rendimiento.addons.addon_adopt:
         repo: "{{ addon_repo | default('') }}"
         namespace: "{{ addon_adopt_namespace | default('') }}"
@@ -12,7 +12,7 @@
         chart_repo: "{{ addon_adopt_chart_repo | default(omit, true) }}"
         chart_path: "{{ addon_adopt_chart_path | default(omit, true) }}"
         selector: "{{ addon_adopt_selector | default(omit, true) }}"
-        folder: "{{ addon_adopt_folder | default(omit, true) }}"
+        directory: "{{ addon_adopt_directory | default(omit, true) }}"
         secrets: "{{ addon_adopt_secrets | default(omit, true) }}"
         not_secret: "{{ addon_adopt_not_secret | default(omit, true) }}"
         name: "{{ addon_name | default(omit, true) }}"
@@ -22,5 +22,5 @@
         impersonate: "{{ addon_impersonate | default(omit, true) }}"
         state_namespace: "{{ addon_state_namespace | default(omit, true) }}"
         helm: "{{ addon_helm | default(omit, true) }}"
-        program_seconds: "{{ addon_program_seconds | default(omit, true) }}"
+        command_timeout: "{{ addon_command_timeout | default(omit, true) }}"
         cache_dir: "{{ addon_cache_dir | default(omit, true) }}"

@@ -4,7 +4,7 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Create the record kind, the state namespace, the acting account, the roles and the hash key
+    - name: Install or remove the CRD, the RBAC objects and the hash key
       rendimiento.addons.addon_bootstrap:
         kubeconfig: "{{ addon_kubeconfig | default(omit, true) }}"
         context: "{{ addon_context | default(omit, true) }}"

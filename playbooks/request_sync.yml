@@ -1,10 +1,10 @@
 ---
-- name: Approve the pending changes of add-ons with manualSync
+- name: Approve the pending changes of manualSync add-ons
   hosts: localhost
   connection: local
   gather_facts: false
   tasks:
-    - name: Raise the counter and store the reviewed digest
+    - name: Request a sync of the reviewed plan
       rendimiento.addons.addon_request_sync:
         kubeconfig: "{{ addon_kubeconfig | default(omit, true) }}"
         context: "{{ addon_context | default(omit, true) }}"

@@ -1,5 +1,5 @@
 ---
-- name: Keep add-ons equal to a gitops repository
+- name: Sync add-ons from a git repository
   hosts: localhost
   connection: local
   gather_facts: false

@@ -4,7 +4,7 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Test
+    - name: Test the add-ons
       ansible.builtin.import_role:
         name: rendimiento.addons.addon
         tasks_from: tests

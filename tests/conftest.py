@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 
 from local_cluster import Cluster
-from local_cluster.binaries import collect
+from local_cluster.binaries import ensure_binaries
 from tests.support import sampling
 from tests.support.ansible_driver import Ansible
 from tests.support.audit import Audit
 from tests.support.chart_repository import ChartRepository
-from tests.support.clusters import bootstrap, connect, engine_for, running_cluster
+from tests.support.clusters import bootstrap, connect, create_engine, running_cluster
 from tests.support.engine import Engine
 from tests.support.kube import Kube
-from tests.support.secrecy import traces
+from tests.support.secrecy import find_leaks
 
 # Slow tiers first, so that no worker is left with a long file at the end.
 _TIERS = ("playbooks", "integration", "component", "unit")
@@ -53,14 +53,14 @@ def _isolated_environment(tmp_path_factory: pytest.TempPathFactory) -> Iterator[
 
 
 @pytest.fixture(scope="session")
-def programs() -> dict[str, Path]:
-    """The pinned binaries by name, such as helm, kustomize and kubectl."""
-    return collect()
+def binary_paths() -> dict[str, Path]:
+    """Return the pinned binaries by name, such as helm, kustomize and kubectl."""
+    return ensure_binaries()
 
 
 @pytest.fixture(scope="session")
 def _all_workers(tmp_path_factory: pytest.TempPathFactory, worker_id: str) -> Path:
-    """The parent of the temporary directories of all workers."""
+    """Return the parent of the temporary directories of all workers."""
     base = tmp_path_factory.getbasetemp()
     return base if worker_id == "master" else base.parent
 
@@ -76,8 +76,8 @@ def _no_secret_leaks(_all_workers: Path, worker_id: str) -> Iterator[None]:
     yield
     working.rmdir()
     if not any(working.parent.iterdir()):
-        found = list(traces(_all_workers))
-        assert not found, "secret values leaked:\n" + "\n".join(found[:20])
+        leaks = list(find_leaks(_all_workers))
+        assert not leaks, "secret values leaked:\n" + "\n".join(leaks[:20])
 
 
 @pytest.fixture(scope="session")
@@ -89,9 +89,10 @@ def _worker_cluster(tmp_path_factory: pytest.TempPathFactory, _no_secret_leaks: 
 
 @pytest.fixture(scope="module")
 def cluster(_worker_cluster: Cluster, _all_workers: Path, request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """The worker's bootstrapped cluster. Test files share it, so each needs its own add-on, namespace and CRD names.
+    """Provide the worker's bootstrapped cluster.
 
-    A name that two files use fails on any worker, because otherwise it would fail only when the files meet.
+    Test files share it, so each needs its own add-on, namespace and CRD names. This fixture detects a duplicate name
+    even if the two files run on different workers.
     """
     kube = connect(_worker_cluster)
     audit = Audit(_worker_cluster.audit_log, kube)
@@ -102,7 +103,7 @@ def cluster(_worker_cluster: Cluster, _all_workers: Path, request: pytest.Fixtur
     kube.request("DELETE", "/apis/rendimiento.ai/v1alpha1/addons")
     clashes = {}
     for write in writes:
-        named = write.on_record or write.resource in ("namespaces", "customresourcedefinitions")
+        named = write.is_for_addon_resource or write.resource in ("namespaces", "customresourcedefinitions")
         if named and write.name and write.code < 300 and not _SHARED_NAMES.search(write.name):
             users = _all_workers / "names" / write.resource / write.name
             (users / f"{request.path.parent.name}.{request.path.stem}").mkdir(parents=True, exist_ok=True)
@@ -113,7 +114,7 @@ def cluster(_worker_cluster: Cluster, _all_workers: Path, request: pytest.Fixtur
 
 @pytest.fixture(scope="module")
 def kube(cluster: Cluster) -> Kube:
-    """An HTTP client with the permissions of the cluster's administrator."""
+    """Return an HTTP client with the permissions of the cluster's administrator."""
     return connect(cluster)
 
 
@@ -125,7 +126,7 @@ def audit(cluster: Cluster, kube: Kube) -> Audit:
 @pytest.fixture(scope="module")
 def new_engine(cluster: Cluster, audit: Audit, tmp_path_factory: pytest.TempPathFactory) -> Callable[[], Engine]:
     """Create an in-process driver with an empty repository."""
-    return lambda: engine_for(cluster, tmp_path_factory.mktemp("engine"), audit)
+    return lambda: create_engine(cluster, tmp_path_factory.mktemp("engine"), audit)
 
 
 @pytest.fixture
@@ -135,12 +136,12 @@ def engine(new_engine: Callable[[], Engine]) -> Engine:
 
 @pytest.fixture
 def ansible(engine: Engine) -> Ansible:
-    """The playbook driver. It shares its repository with the `engine` fixture."""
+    """Return the playbook driver. It shares its repository with the `engine` fixture."""
     return Ansible(engine)
 
 
 @pytest.fixture(scope="module")
-def charts(tmp_path_factory: pytest.TempPathFactory, programs: dict[str, Path]) -> Iterator[ChartRepository]:
-    """An empty chart repository for the test file."""
-    with ChartRepository(tmp_path_factory.mktemp("charts") / "served", programs["helm"]) as repository:
+def charts(tmp_path_factory: pytest.TempPathFactory, binary_paths: dict[str, Path]) -> Iterator[ChartRepository]:
+    """Provide an empty chart repository for the test file."""
+    with ChartRepository(tmp_path_factory.mktemp("charts") / "served", binary_paths["helm"]) as repository:
         yield repository

@@ -1,4 +1,4 @@
-"""Runs the module ``addon_mark_uninstall`` inside the controller process."""
+"""The action plugin of `addon_mark_uninstall`."""
 
 from __future__ import annotations
 
@@ -10,4 +10,6 @@ from ..plugin_utils._action import AddonAction
 
 
 class ActionModule(AddonAction):
+    """Run `addon_mark_uninstall` in the controller process if possible."""
+
     ENTRY_POINT: ClassVar[EntryPoint] = addon_mark_uninstall

@@ -1,4 +1,4 @@
-"""Runs the module ``addon_request_sync`` inside the controller process."""
+"""The action plugin of `addon_request_sync`."""
 
 from __future__ import annotations
 
@@ -10,4 +10,6 @@ from ..plugin_utils._action import AddonAction
 
 
 class ActionModule(AddonAction):
+    """Run `addon_request_sync` in the controller process if possible."""
+
     ENTRY_POINT: ClassVar[EntryPoint] = addon_request_sync

@@ -1,4 +1,4 @@
-"""Runs the module ``addon_status`` inside the controller process."""
+"""The action plugin of `addon_status`."""
 
 from __future__ import annotations
 
@@ -10,5 +10,7 @@ from ..plugin_utils._action import AddonAction
 
 
 class ActionModule(AddonAction):
+    """Run `addon_status` in the controller process if possible."""
+
     ENTRY_POINT: ClassVar[EntryPoint] = addon_status
     CONSTRAINTS: ClassVar[dict[str, Any]] = {"required_if": addon_status.REQUIRED_IF}

@@ -1,38 +1,39 @@
-"""What the modules say about how they can be used; private to this collection."""
+"""Attributes and notes that apply to all modules."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
+    """This fragment is private to the collection."""
+
     DOCUMENTATION = r"""
 options: {}
 attributes:
   check_mode:
-    description: Predicts the result, C(changed) included, and writes nothing to the cluster.
+    description: Can run in check mode and predict the result without changing the cluster.
     support: full
   diff_mode:
-    description: Returns what changed, or would change, object by object.
+    description: Returns details on what has changed, or would change in check mode.
   idempotent:
-    description: Called again with nothing changed in between, it changes nothing.
+    description: Changes nothing when it runs again with the same input.
   action:
-    description: Has an action plugin of the same name, which can do the work inside of the controller.
+    description: Has an action plugin, so that it can run on the controller.
     support: full
     details:
-      - With connection C(local) and without become, it runs in the controller process, which costs milliseconds and
-        shows progress.
-      - Otherwise it runs on the target host like any module. The run directory, the gitops repository, the kubeconfig
-        and programs such as C(git) are then those of that host, and all steps of a run must use the same one.
+      - With the C(local) connection and without become, the task runs in the controller process and shows progress.
+      - Otherwise, it runs on the target host, and all paths and binaries refer to that host. All steps of a run must
+        use the same host.
   async:
-    description: Can be used with the C(async) keyword.
+    description: Supports the C(async) keyword.
     support: none
   action_group:
-    description: Member of action groups, for C(module_defaults).
+    description: Can be used with action groups in C(module_defaults).
     support: full
     details:
-      - A default of the group must be an option of every member that the play uses; the options of cluster access are
-        those of M(rendimiento.addons.addon_adopt), M(rendimiento.addons.addon_mark_uninstall),
-        M(rendimiento.addons.addon_bootstrap), M(rendimiento.addons.addon_request_sync) and
-        M(rendimiento.addons.addon_definitions) only.
+      - Each default must be an option of every module that the play uses. Modules that have the C(run) option do not
+        accept connection options.
     membership:
       - rendimiento.addons.addon
+notes:
+  - A failed task returns a message in C(msg) and a code in RV(reason). Values that it could not determine are V(null).
 """

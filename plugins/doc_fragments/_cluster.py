@@ -1,91 +1,89 @@
-"""Options that say which API server is meant and how to log in; private to this collection."""
+"""Options for the connection to the cluster."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
+    """This fragment is private to the collection."""
+
     DOCUMENTATION = r"""
 options:
   kubeconfig:
     description:
-      - Kubeconfig file, or several joined by C(:) as in the environment variable C(KUBECONFIG). Its content in the
-        place of a path is refused.
-      - A file that is encrypted with ansible-vault is decrypted in memory when the connection is local. So are those of
-        O(ca_cert), O(client_cert) and O(client_key).
-      - If not set, the environment variable E(K8S_AUTH_KUBECONFIG) is used; then O(host), if given without O(context);
-        then E(KUBECONFIG); then C(~/.kube/config); then the service account of the pod that this runs in.
+      - The path of a kubeconfig file, or several paths separated by C(:). Inline content is not supported.
+      - If not set, the module tries O(host) (unless O(context) is set), E(KUBECONFIG), C(~/.kube/config) and the
+        in-cluster service account, in this order.
+      - Can also be set with the E(K8S_AUTH_KUBECONFIG) environment variable.
     type: path
   context:
     description:
-      - Context of the kubeconfig; its C(current-context) by default.
-      - If not set, the environment variable E(K8S_AUTH_CONTEXT) is used.
+      - The kubeconfig context. Defaults to the current context.
+      - Can also be set with the E(K8S_AUTH_CONTEXT) environment variable.
     type: str
   host:
     description:
-      - URL of the API server. Together with O(kubeconfig) or O(context) it replaces only the address found there.
-      - If not set, the environment variable E(K8S_AUTH_HOST) is used.
+      - The URL of the API server. With O(kubeconfig) or O(context), it overrides only the server address.
+      - Can also be set with the E(K8S_AUTH_HOST) environment variable.
     type: str
   api_key:
     description:
-      - Bearer token.
-      - If not set, the environment variable E(K8S_AUTH_API_KEY) is used.
+      - The bearer token.
+      - Can also be set with the E(K8S_AUTH_API_KEY) environment variable.
     type: str
   username:
     description:
-      - User for basic authentication.
-      - If not set, the environment variable E(K8S_AUTH_USERNAME) is used.
+      - The user name for basic authentication.
+      - Can also be set with the E(K8S_AUTH_USERNAME) environment variable.
     type: str
   password:
     description:
-      - Password for basic authentication.
-      - If not set, the environment variable E(K8S_AUTH_PASSWORD) is used.
+      - The password for basic authentication.
+      - Can also be set with the E(K8S_AUTH_PASSWORD) environment variable.
     type: str
   ca_cert:
     description:
-      - File with the certificates of the authorities that may sign the API server's certificate.
-      - If not set, the environment variable E(K8S_AUTH_SSL_CA_CERT) is used.
+      - The path of the CA bundle for verifying the API server.
+      - Can also be set with the E(K8S_AUTH_SSL_CA_CERT) environment variable.
     type: path
-    aliases:
-      - ssl_ca_cert
+    aliases: [ssl_ca_cert]
   client_cert:
     description:
-      - File with the client certificate.
-      - If not set, the environment variable E(K8S_AUTH_CERT_FILE) is used.
+      - The path of the client certificate.
+      - Can also be set with the E(K8S_AUTH_CERT_FILE) environment variable.
     type: path
-    aliases:
-      - cert_file
+    aliases: [cert_file]
   client_key:
     description:
-      - File with the key of the client certificate; O(client_cert) may hold both.
-      - If not set, the environment variable E(K8S_AUTH_KEY_FILE) is used.
+      - The path of the client key. Omit it if O(client_cert) contains the key.
+      - Can also be set with the E(K8S_AUTH_KEY_FILE) environment variable.
     type: path
-    aliases:
-      - key_file
+    aliases: [key_file]
   validate_certs:
     description:
-      - Whether the API server's certificate is verified. It is, unless the kubeconfig or this option says otherwise.
-      - If not set, the environment variable E(K8S_AUTH_VERIFY_SSL) is used.
+      - Set to V(false) to skip the verification of the API server's certificate. Overrides the kubeconfig.
+      - Can also be set with the E(K8S_AUTH_VERIFY_SSL) environment variable.
     type: bool
-    aliases:
-      - verify_ssl
+    aliases: [verify_ssl]
   proxy:
     description:
-      - URL of a proxy towards the API server. Without it, the kubeconfig's C(proxy-url) counts, then the environment
-        variable E(HTTPS_PROXY) with its exceptions in E(NO_PROXY).
-      - If not set, the environment variable E(K8S_AUTH_PROXY) is used.
+      - The URL of the proxy. Defaults to C(proxy-url) in the kubeconfig, or else to E(HTTPS_PROXY) and E(NO_PROXY).
+      - Can also be set with the E(K8S_AUTH_PROXY) environment variable.
     type: str
   no_proxy:
     description:
-      - Hosts that are reached without the proxy, whichever that is, separated by commas.
-      - If not set, the environment variable E(K8S_AUTH_NO_PROXY) is used.
+      - A comma-separated list of hosts that bypass any proxy.
+      - Can also be set with the E(K8S_AUTH_NO_PROXY) environment variable.
     type: str
   tls_server_name:
     description:
-      - Name that the API server's certificate has to be for, when that is not the name in its URL.
-      - If not set, the environment variable E(K8S_AUTH_TLS_SERVER_NAME) is used.
+      - The name to verify in the API server's certificate, if it differs from the host in the URL.
+      - Can also be set with the E(K8S_AUTH_TLS_SERVER_NAME) environment variable.
     type: str
 notes:
-  - O(api_key), O(username) and O(client_cert) replace the login that a kubeconfig gives.
+  - O(api_key), O(username) and O(client_cert) override the credentials in the kubeconfig.
+  - With the C(local) connection, the files in O(kubeconfig), O(ca_cert), O(client_cert) and O(client_key) can be
+    encrypted with Ansible Vault. The controller decrypts them. Only the cluster and credentials of the selected context
+    are written to the run directory.
 requirements:
   - python >= 3.11
   - kubernetes
@@ -98,7 +96,7 @@ requirements:
 options:
   state_namespace:
     description:
-      - Namespace of the hash key, the locks, the tombstones and the acting service account.
+      - The namespace for the hash key, locks, tombstones and the impersonated service account.
     type: str
     default: rendimiento-system
 """

@@ -1,21 +1,23 @@
-"""Documentation of the options that say what was reviewed."""
+"""Options that identify a reviewed plan."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
+    """This fragment is private to the collection."""
+
     DOCUMENTATION = r"""
 options:
   expect_plan:
     description:
-      - The plan that was reviewed. It is the path of the file that a preview wrote to
-        O(rendimiento.addons.addon_status#module:plan_file), its content, or the stat C(addon_plan) of that preview.
-      - A plan whose C(comparable) is false is refused, and so is an empty text.
+      - The reviewed plan. Pass the path or the content of a preview's
+        O(rendimiento.addons.addon_status#module:plan_file), or its C(addon_plan) stat.
+      - An empty string is rejected, and so is a plan in which C(comparable) is V(false).
     type: raw
   expect_digest:
     description:
-      - The digests of the plans that were reviewed, in the place of O(expect_plan). It is one digest,
-        V(NAME:DIGEST,NAME:DIGEST) as a preview prints it, or a mapping of names to digests.
-      - An empty text is refused.
+      - The digests of the reviewed plans, as an alternative to O(expect_plan). Pass one digest, a string of the form
+        V(NAME:DIGEST,NAME:DIGEST) as the preview prints it, or a map of add-on names to digests.
+      - An empty string is rejected.
     type: raw
 """

@@ -1,15 +1,16 @@
-"""Options of the steps that work inside an opened run; private to this collection."""
+"""Options of the modules that work within a run."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
+    """This fragment is private to the collection."""
+
     DOCUMENTATION = r"""
 options:
   run:
     description:
-      - The run directory, as M(rendimiento.addons.addon_definitions) returned it. The cluster, the login and all
-        options of the run are read from there.
+      - The run directory that M(rendimiento.addons.addon_definitions) returned. It holds the credentials and options.
     type: path
     required: true
 requirements:
@@ -24,7 +25,7 @@ requirements:
 options:
   name:
     description:
-      - The add-on.
+      - The name of the add-on.
     type: str
     required: true
 """

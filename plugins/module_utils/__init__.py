@@ -1,1 +1,4 @@
-"""Private implementation of the collection. See docs/architecture.md."""
+"""The implementation of the collection. See docs/architecture.md.
+
+This package is private. Do not import it from other collections, because it can change in any release.
+"""

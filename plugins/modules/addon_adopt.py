@@ -1,115 +1,102 @@
-"""Writes the definition of something that runs already."""
+"""The `addon_adopt` module."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_adopt
-short_description: Write and prove the definition of software that runs already
+short_description: Generate an add-on definition from installed software
 version_added: 0.1.0
 description:
-  - Writes a definition file into the working tree of a gitops checkout, from the record of a Helm release (chart,
-    version, values) or, with a manifest for each, from objects that have certain labels.
-  - Proves that it renders what runs, with the render and the server-side dry runs of a preview. If a sync would change
-    more than label and ownership, the differences are shown and the module fails; the files are written all the same,
-    to be corrected. What can't be rendered at all is not written.
-  - Tells how Helm, Argo CD, Flux or kubectl let go of the objects without deleting them.
-  - It changes nothing in the cluster, commits nothing and overwrites no file. The next sync takes the objects over.
-  - The playbook C(rendimiento.addons.adopt) calls this module.
+  - Writes an add-on definition for a Helm release, or a definition and manifests for the objects that match a label
+    selector. It also reports how to make Helm, Argo CD, Flux or kubectl stop managing the objects.
+  - Previews the new add-on, and fails if a sync would change more than the ownership of the objects. The files are
+    still written so that you can fix them, unless they cannot be rendered.
+  - Does not change the cluster, create commits or overwrite files. The next sync adopts the objects.
+  - The C(rendimiento.addons.adopt) playbook calls this module.
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._cluster
   - rendimiento.addons._cluster.state_namespace
 options:
   repo:
-    description:
-      - A git checkout with at least one commit, or a folder inside one. All paths are relative to it.
+    description: A git checkout with at least one commit, or a directory in it. All other paths are relative to it.
     type: str
     required: true
   path:
-    description:
-      - Folder that the definition file is written to.
+    description: The directory for the definition file.
     type: str
     default: addons
   name:
-    description:
-      - Name of the add-on. If empty, O(release), or else O(namespace).
+    description: The name of the add-on. Defaults to O(release), or else to O(namespace).
     type: str
     default: ''
   namespace:
-    description:
-      - Namespace of the release, or of the objects.
+    description: The namespace of the release or the objects.
     type: str
     required: true
   release:
     description:
-      - Name of the Helm release. Give this or O(selector).
-      - Helm does not record where a chart came from, so O(chart_repo) or O(chart_path) is needed with it.
+      - The name of the Helm release. Exactly one of O(release) and O(selector) is required.
+      - Requires O(chart_repo) or O(chart_path), because Helm does not store the source of a chart.
     type: str
     default: ''
   chart_repo:
-    description:
-      - URL of the chart repository that has the chart of O(release).
+    description: The URL of the repository that contains the release's chart.
     type: str
     default: ''
   chart_path:
-    description:
-      - Folder in O(repo) with the chart of O(release), as it is committed.
+    description: The directory in O(repo) that contains the release's chart. The chart must be committed.
     type: str
     default: ''
   selector:
     description:
-      - Labels of the objects, as for C(kubectl --selector). All kinds are searched, in O(namespace) and cluster-wide.
-      - What was made for another object, such as Pods, is passed over.
+      - A label selector, as for C(kubectl --selector). It matches all kinds, in O(namespace) and at cluster scope.
+      - Objects that a controller created, such as pods, are skipped.
     type: str
     default: ''
-  folder:
-    description:
-      - Folder for the manifests, or for values that have secrets. If empty, the name of the add-on.
+  directory:
+    description: The directory for the manifests, or for a values file with secrets. Defaults to the add-on's name.
     type: str
     default: ''
   secrets:
     description:
-      - What becomes of Secrets, and of values and objects that look as if they held a secret.
-      - V(refuse) names them and writes nothing, V(omit) leaves them out, V(write) writes them as plain text.
+      - How to handle Secrets, and other objects and Helm values that appear to contain secrets.
+      - V(fail) lists them and writes no files, V(omit) skips them, and V(write) writes them as plain text.
     type: str
-    choices: [refuse, omit, write]
-    default: refuse
+    choices: [fail, omit, write]
+    default: fail
   not_secret:
-    description:
-      - Values (V(auth.method)) and objects (V(ConfigMap web/settings)) that look secret and are not.
+    description: Values and objects that are not secret, such as V(auth.method) or V(ConfigMap web/settings).
     type: list
     elements: str
     default: []
   impersonate:
-    description:
-      - User as whom the release and the objects are read and dry-run. If empty, the caller.
+    description: The user to impersonate for reading the objects and for dry runs.
     type: str
     default: ''
   helm:
-    description:
-      - The C(helm) program, version 4. If empty, it is looked for in E(PATH).
+    description: The path of the C(helm) binary. By default, it is looked up in E(PATH).
     type: str
     default: ''
-  program_seconds:
-    description:
-      - How long one call of C(helm) may take.
+  command_timeout:
+    description: The timeout for each C(helm) command, in seconds.
     type: int
     default: 120
   cache_dir:
-    description:
-      - As in M(rendimiento.addons.addon_definitions).
+    description: The cache directory. See M(rendimiento.addons.addon_definitions).
     type: path
     default: ''
 requirements:
-  - git (the program), and helm for a release
+  - git
+  - helm, for a Helm release
 attributes:
   check_mode:
     details:
-      - The proof is the same, and nothing in the repository is written.
+      - Runs the same preview, but writes no files.
   diff_mode:
     support: full
     details:
-      - Shows the new files, except those with secrets.
+      - Shows the new files, unless they contain secrets.
   idempotent:
     support: full
 author:
@@ -120,14 +107,14 @@ seealso:
 
 EXAMPLES = r"""
 ---
-- name: Write the definition of a Helm release
+- name: Generate a definition from a Helm release
   rendimiento.addons.addon_adopt:
     repo: ~/gitops
     namespace: longhorn-system
     release: longhorn
     chart_repo: https://charts.longhorn.io
 
-- name: Write definition and manifests of what kubectl applied, without its Secrets
+- name: Generate a definition and manifests from labeled objects, without Secrets
   rendimiento.addons.addon_adopt:
     repo: ~/gitops
     name: mail-relay
@@ -138,62 +125,65 @@ EXAMPLES = r"""
 
 RETURN = r"""
 name:
-  description: Name of the add-on.
-  returned: always, V(null) when the module fails before the proof
+  description: The name of the add-on.
+  returned: &returned success, or if the adoption check fails
   type: str
   sample: longhorn
 files:
-  description: The files of the add-on, the definition last.
-  returned: always, V(null) when the module fails before the proof
+  description: The files of the add-on. The definition comes last.
+  returned: *returned
   type: list
   elements: str
   sample: [addons/longhorn.yaml]
 written:
-  description: Those that were not there; in check mode, those that would be written.
-  returned: always, V(null) when the module fails before the proof
+  description: The files that were created, or would be created in check mode.
+  returned: *returned
   type: list
   elements: str
-  sample: [addons/longhorn.yaml]
-proven:
-  description: Whether a sync would change nothing but label and ownership.
-  returned: always, V(null) when the module fails before the proof
+verified:
+  description: True if a sync would change only the ownership of the objects.
+  returned: *returned
   type: bool
-  sample: true
 counts:
-  description: How many objects the plan has, by action.
-  returned: always, V(null) when the module fails before the proof
+  description: The number of objects per planned action.
+  returned: *returned
   type: dict
   sample: {adopt: 41, unchanged: 1}
 differences:
-  description: Why it is not proven, object by object.
-  returned: always, V(null) when the module fails before the proof
+  description: The problems that the adoption check found.
+  returned: *returned
   type: list
   elements: str
   sample: ["Deployment longhorn-system/longhorn-ui (update, verified)"]
-letting_go:
-  description: What to do about each tool that has the objects now.
-  returned: always, V(null) when the module fails before the proof
+handover:
+  description: The instructions for each tool that currently manages the objects.
+  returned: *returned
   type: list
   elements: dict
   contains:
     tool:
-      description: The tool, with its release, Application or the like.
+      description: The tool and its resource, such as a Helm release.
       type: str
     when:
-      description: V(before) or V(after) the first sync.
+      description: The time to follow the instructions, V(before) or V(after) the first sync.
       type: str
     advice:
-      description: What to do, and what not.
+      description: The instructions.
       type: str
     commands:
-      description: Command lines that do it. The module runs none of them.
+      description: The commands to run. The module does not run them.
       type: list
       elements: str
 diff:
-  description: One entry per new file.
-  returned: always, empty without diff mode
+  description: One entry per new file. Empty without diff mode.
+  returned: always
   type: list
   elements: dict
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: AdoptionFailed
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_adopt
@@ -201,6 +191,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_adopt)
 
 

@@ -1,52 +1,43 @@
-"""Carries out one add-on's plan."""
+"""Apply the plan of an add-on and wait until it is ready."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_apply
-short_description: Apply what an add-on's plan says differs, and wait until it is ready
+short_description: Apply the plan of an add-on and wait until it is ready
 version_added: 0.1.0
+author:
+  - The rendimiento.addons authors (@rendimiento)
 description:
-  - Server-side applies the objects that the plan of M(rendimiento.addons.addon_diff) wants to create, update or
-    adopt. Namespaces and CustomResourceDefinitions come first, and it waits until the new kinds are served. All
-    others follow in parallel along their references, such as a pod's Secrets and the annotation
-    C(rendimiento.ai/depends-on). What the annotation names, and the workloads that answer a webhook or an API, are
-    waited for. The order is printed when it has more than one step.
-  - Where the plan says so, the fields of former tools become the add-on's just before, and what becomes empty takes two
-    requests.
-  - An object whose live side moved since the plan was made is refused, not overwritten. When an object fails, or is
-    not ready in time, those that need it are left out and all others still applied.
-  - Before the first change, the record's inventory lists everything that may exist afterwards.
-  - Then it waits until what was applied is ready, for as long as the definition says in C(wait).
-  - Fails when a gate holds the plan back, or when M(rendimiento.addons.addon_status) with
-    O(rendimiento.addons.addon_status#module:state=begin) did not take the add-on's lock.
+  - Creates, updates, adopts or replaces the objects in the plan of M(rendimiento.addons.addon_diff), using server-side
+    apply. Then waits until they are ready, as configured by C(wait) in the add-on definition.
+  - Applies Namespaces and CRDs first. Applies the other objects in parallel, ordered by their references and by the
+    C(rendimiento.ai/depends-on) annotation.
+  - Does not overwrite an object that changed after planning. If an object fails, the module skips the objects that
+    depend on it and applies the others.
+  - Adds new objects to the inventory before it creates them, so that an interrupted run leaves none untracked.
+  - Fails if a gate stops the plan, or if the run has not locked the add-on with
+    O(rendimiento.addons.addon_status#module:state=begin).
+options:
+  stage:
+    description:
+      - V(prerequisites) applies only Namespaces and CRDs.
+      - V(all) applies all remaining objects and waits until they are ready.
+    type: str
+    choices: [prerequisites, all]
+    default: all
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._run
   - rendimiento.addons._run.name
-options:
-  stage:
-    description:
-      - V(prerequisites) applies the add-on's Namespaces and CustomResourceDefinitions only, and does not wait for
-        readiness.
-      - V(all) applies all that is left, and waits.
-    type: str
-    choices:
-      - prerequisites
-      - all
-    default: all
 attributes:
   check_mode:
     details:
-      - It returns what the stored plan says, without a request to the cluster.
+      - Reports the stored plan and sends no requests.
   diff_mode:
     support: full
-    details:
-      - One diff per object, as planned and shown by M(rendimiento.addons.addon_diff).
   idempotent:
     support: full
-author:
-  - The rendimiento.addons authors (@rendimiento)
 seealso:
   - module: rendimiento.addons.addon_diff
   - module: rendimiento.addons.addon_prune
@@ -55,29 +46,29 @@ seealso:
 
 EXAMPLES = r"""
 ---
-- name: Converge one add-on by hand
+- name: Sync one add-on without the role
   block:
-    - name: Take the lock
+    - name: Lock the add-on
       rendimiento.addons.addon_status:
-        run: "{{ opened.run }}"
+        run: "{{ definitions.run }}"
         name: dashboard
         state: begin
 
-    - name: Apply everything and wait until it is ready
+    - name: Apply all objects and wait until they are ready
       rendimiento.addons.addon_apply:
-        run: "{{ opened.run }}"
+        run: "{{ definitions.run }}"
         name: dashboard
 
-    - name: Record that it is synced
+    - name: Set the phase to Synced
       rendimiento.addons.addon_status:
-        run: "{{ opened.run }}"
+        run: "{{ definitions.run }}"
         name: dashboard
         state: end
         phase: Synced
   always:
-    - name: Give the lock back
+    - name: Release the lock
       rendimiento.addons.addon_status:
-        run: "{{ opened.run }}"
+        run: "{{ definitions.run }}"
         name: dashboard
         state: release
 """
@@ -85,33 +76,27 @@ EXAMPLES = r"""
 RETURN = r"""
 counts:
   description:
-    - How many objects were applied, by the action that the plan had for them, which is V(create), V(update), V(adopt)
-      or V(replace). What does not occur is left out.
-    - In a template, write C(counts["update"]), since C(counts.update) is a method of the dictionary.
-  returned: always, V(null) when the module fails
+    - The number of applied objects for each of the actions V(create), V(update), V(adopt) and V(replace).
+    - Zero counts are omitted. Write C(counts["update"]) in templates, because C(counts.update) is a dictionary method.
+  returned: success
   type: dict
-  sample:
-    create: 12
-    update: 1
+  sample: {create: 12, update: 1}
 objects:
-  description: The objects that were applied; in check mode, those that would be.
-  returned: always, V(null) when the module fails
+  description: The objects that were applied, or would be in check mode.
+  returned: success
   type: list
   elements: str
-  sample:
-    - ConfigMap monitoring/dashboard
-    - Deployment monitoring/dashboard
+  sample: [ConfigMap monitoring/dashboard, Deployment monitoring/dashboard]
 diff:
-  description:
-    - One entry per object that was, or would be, applied.
-    - An entry is C(before_header), C(after_header), C(before) and C(after) as masked YAML for people. It is
-      C(prepared) instead, with lines to show as they are, when the texts are long or do not differ.
-    - A second C(prepared) entry tells whose fields are taken, left, absorbed or removed, and what the server warns of.
-    - A last C(prepared) entry counts the objects that are not shown.
-    - The header is the object with its action and verdict.
+  description: One diff per applied object, in the format of M(rendimiento.addons.addon_diff).
   returned: always, empty without diff mode
   type: list
   elements: dict
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: NotReady
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_apply
@@ -119,6 +104,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_apply)
 
 

@@ -1,4 +1,4 @@
-"""Prepares a cluster for the collection."""
+"""The `addon_bootstrap` module."""
 
 from __future__ import annotations
 
@@ -7,44 +7,47 @@ module: addon_bootstrap
 short_description: Prepare a cluster for add-ons
 version_added: 0.1.0
 description:
-  - Creates what the other modules need in a cluster and brings it up to date after an upgrade of the collection.
-    These are the kind C(addons.rendimiento.ai) of the Addon records, the state namespace, the service account
-    C(rendimiento-addons) with its binding to the cluster role C(cluster-admin), three roles for people and programs,
-    and the Secret C(addon-key), which is the key of all digests.
-  - The key is created once and never changed again. The kind is only ever updated in place, so that records stay.
-  - With O(state=absent) it takes that back.
-  - The playbook C(rendimiento.addons.bootstrap) calls this module.
+  - Installs the CRD C(addons.rendimiento.ai), the state namespace, three RBAC roles, the service account
+    C(rendimiento-addons) and the Secret C(addon-key), which contains the key for all digests.
+  - Run it again after you upgrade the collection. Addon resources and the key are preserved.
+  - The C(rendimiento.addons.bootstrap) playbook calls this module.
+extends_documentation_fragment:
+  - rendimiento.addons._attributes
+  - rendimiento.addons._cluster
+  - rendimiento.addons._cluster.state_namespace
 options:
   state:
     description:
-      - With V(present), everything is created or updated.
-      - With V(absent), the roles, their bindings, the service account and the locks are deleted. If there are no Addon
-        records, the kind is deleted as well, and if there are no tombstones of add-ons that left git either, the key.
-        The state namespace goes with its last object. What add-ons installed stays in the cluster.
+      - V(present) creates or updates the objects.
+      - V(absent) deletes the roles, the bindings, the service account and the locks. It deletes the CRD if there are no
+        Addon resources, and the collection's Secrets if there are no tombstones of removed add-ons either.
+      - The state namespace and the objects of the add-ons are never deleted. Delete the namespace manually if you no
+        longer need its contents.
     type: str
     choices: [present, absent]
     default: present
   purge:
     description:
-      - With O(state=absent), also delete the Addon records, the kind, the key and the tombstones when there are
-        records or tombstones. Nothing knows then what the add-ons installed, except the label on those objects.
+      - With O(state=absent), delete the CRD and the collection's Secrets even if Addon resources or tombstones exist.
+      - This deletes all inventories. Afterward, only a label identifies the objects of an add-on.
     type: bool
     default: false
   platform_subjects:
     description:
-      - Who gets the role C(rendimiento-addons-platform), which has all that a caller of a sync needs. They write
-        records, locks and tombstones, and may act as the service account C(rendimiento-addons).
-      - The list is the whole of it, an empty one removes the binding. If it is not given, the binding stays as it is.
+      - The subjects of the C(rendimiento-addons-platform) role, which allows syncs. They can write Addon resources,
+        locks and state Secrets, and impersonate the service account.
+      - &subject_list The list replaces the current subjects, and an empty list deletes the bindings. If the option is
+        omitted, the bindings are not changed.
     type: list
     elements: dict
     suboptions: &subject
       kind:
-        description: What it is.
+        description: The kind of the subject.
         type: str
         choices: [User, Group, ServiceAccount]
         required: true
       name:
-        description: Its name.
+        description: The name of the subject.
         type: str
         required: true
       namespace:
@@ -52,37 +55,33 @@ options:
         type: str
   previewer_subjects:
     description:
-      - Who gets the role C(rendimiento-addons-previewer), which has all that a caller of a full preview needs. They
-        read records and the Secrets of the state namespace, and may act as the service account C(rendimiento-addons).
-      - A preview is made of dry runs, and whoever may dry-run a write may write. So give it to nobody that you would
-        not trust with that account.
-      - Lists mean the same as in O(platform_subjects).
+      - The subjects of the C(rendimiento-addons-previewer) role, which allows full previews. They can read Addon
+        resources and the Secrets in the state namespace, and impersonate the service account.
+      - B(Grant this role only to subjects that you trust with C(cluster-admin).) A dry run requires the same
+        permissions as a write.
+      - *subject_list
     type: list
     elements: dict
     suboptions: *subject
   viewer_subjects:
     description:
-      - Who gets the role C(rendimiento-addons-viewer), which reads records and no Secrets. It is also part of the
-        cluster's own roles C(view), C(edit) and C(admin).
-      - Lists mean the same as in O(platform_subjects).
+      - The subjects of the C(rendimiento-addons-viewer) role, which allows reading Addon resources. The built-in
+        C(view), C(edit) and C(admin) roles include it.
+      - *subject_list
     type: list
     elements: dict
     suboptions: *subject
-extends_documentation_fragment:
-  - rendimiento.addons._attributes
-  - rendimiento.addons._cluster
-  - rendimiento.addons._cluster.state_namespace
 attributes:
   diff_mode:
     support: full
     details:
-      - The key is masked.
+      - Secret values are redacted.
   idempotent:
     support: full
 notes:
-  - The caller needs the rights of an administrator, since it binds the service account to C(cluster-admin).
-  - A kind that is being deleted, or that holds records in a version which this version of the collection does not have,
-    is refused.
+  - Requires administrator permissions, because it binds the service account to C(cluster-admin).
+  - With O(state=present), the module fails if an object is being deleted, or if Addon resources are stored in an
+    unsupported API version.
 author:
   - The rendimiento.addons authors (@rendimiento)
 seealso:
@@ -94,12 +93,7 @@ EXAMPLES = r"""
 - name: Prepare the cluster of the current context
   rendimiento.addons.addon_bootstrap:
 
-- name: See what an upgrade of the collection would change (with --check --diff)
-  rendimiento.addons.addon_bootstrap:
-    kubeconfig: ~/.kube/production
-    context: admin
-
-- name: Let a CI account run syncs, and a team look at records
+- name: Allow a CI account to run syncs, and developers to read Addon resources
   rendimiento.addons.addon_bootstrap:
     platform_subjects:
       - kind: ServiceAccount
@@ -109,71 +103,58 @@ EXAMPLES = r"""
       - kind: Group
         name: developers
 
-- name: Take it back
+- name: Remove the bootstrap objects
   rendimiento.addons.addon_bootstrap:
     state: absent
 """
 
 RETURN = r"""
 objects:
-  description: All objects that the bootstrap takes care of; with O(state=absent) those that there were.
-  returned: always, V(null) when the module fails
+  description: All objects that the module manages. With O(state=absent), only those that existed.
+  returned: success
   type: list
   elements: str
-  sample:
-    - CustomResourceDefinition addons.rendimiento.ai
-    - Namespace rendimiento-system
-    - ServiceAccount rendimiento-system/rendimiento-addons
-    - ClusterRoleBinding rendimiento-addons
-    - ClusterRole rendimiento-addons-platform
-    - ClusterRole rendimiento-addons-previewer
-    - ClusterRole rendimiento-addons-viewer
-    - Role rendimiento-system/rendimiento-addons-platform
-    - Role rendimiento-system/rendimiento-addons-previewer
-    - Secret rendimiento-system/addon-key
+  sample: [CustomResourceDefinition addons.rendimiento.ai, Namespace rendimiento-system]
 created:
-  description: Those that were not there; in check mode, those that would be created.
-  returned: always, V(null) when the module fails
+  description: The objects that were created, or would be created in check mode.
+  returned: success
   type: list
   elements: str
-  sample: []
 updated:
-  description: Those that differed; in check mode, those that would be updated.
-  returned: always, V(null) when the module fails
+  description: The objects that were updated, or would be updated in check mode.
+  returned: success
   type: list
   elements: str
-  sample:
-    - CustomResourceDefinition addons.rendimiento.ai
 removed:
-  description: Those that were deleted; in check mode, those that would be deleted.
-  returned: always, V(null) when the module fails
+  description: The objects that were deleted, or would be deleted in check mode.
+  returned: success
   type: list
   elements: str
-  sample: []
 kept:
-  description: Those that stay with O(state=absent), and why.
-  returned: always, V(null) when the module fails
-  type: list
-  elements: str
-  sample: []
-diff:
-  description: One entry per object that was, or would be, created, updated or deleted. Secrets are masked.
-  returned: always, empty without diff mode
+  description: The objects that O(state=absent) does not delete, including the state namespace.
+  returned: success
   type: list
   elements: dict
   contains:
-    before_header:
-      description: The object.
+    object:
+      description: The kind and name of the object.
       type: str
-    after_header:
-      description: The object.
+    reason:
+      description: The reason code, V(StateInUse) or V(ProtectedKind).
       type: str
-    before:
-      description: The object before, as YAML; empty for a new one.
+    message:
+      description: The explanation.
       type: str
-    after:
-      description: The object afterwards, as YAML.
-      type: str
+diff:
+  description: One entry per changed object. Empty without diff mode.
+  returned: always
+  type: list
+  elements: dict
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: ClusterUnreachable
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_bootstrap
@@ -181,6 +162,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_bootstrap)
 
 

@@ -1,23 +1,24 @@
-"""Plans one add-on of a run."""
+"""Plan the changes of an add-on."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_diff
-short_description: Plan what applying an add-on would do to the live cluster
+short_description: Plan the changes of an add-on
 version_added: 0.1.0
+author:
+  - The rendimiento.addons authors (@rendimiento)
 description:
-  - Compares the bundle of an add-on, object by object, with the live cluster, and writes the plan to the run
-    directory. M(rendimiento.addons.addon_apply) and M(rendimiento.addons.addon_prune) carry it out.
-  - Each object is applied by the API server as a dry run, so defaults, admission and field ownership are those of the
-    real apply. Objects whose namespace or kind comes with the same run are I(simulated), and checked with the schema
-    that they will meet. What could not be checked is I(unknown), says why, and never counts as unchanged.
-  - Fields that the definition ignores, replicas of what is autoscaled, and empty certificates that a controller fills
-    in stay as they are in the cluster. Fields that are taken from others, and what goes with the ownership of a former
-    tool, are named.
-  - Nothing is ever written to the cluster.
-  - A stored plan is returned again, unless a new one is due. That is so when the record moved, when an object could
-    not be checked before, or when something that the add-on depends on changed in this run. RV(replanned) says which.
+  - Compares the bundle of an add-on with the live cluster, and saves the plan in the run directory. This module never
+    changes the cluster.
+  - Uses server-side dry runs, so the plan includes defaults, admission and field ownership. An object whose namespace
+    or CRD does not exist yet is I(simulated) offline. An object that cannot be checked is I(unknown).
+  - Ignored fields, autoscaled replica counts and injected CA bundles keep their live values.
+  - A second call in the same run returns the stored plan unless it is outdated. See RV(replanned).
+notes:
+  - A dry run requires the same permissions as the real request. With read-only permissions, objects are I(unknown).
+  - A dry run that removes the fields of a previous field manager or empties a map also requires the C(update)
+    permission. Without it, the object is I(simulated).
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._run
@@ -25,28 +26,16 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     details:
-      - In check mode C(changed) is V(true) when a sync would change something. In a real run it is V(false), since
-        there M(rendimiento.addons.addon_apply) and M(rendimiento.addons.addon_prune) report the changes.
+      - The task is changed if a sync would change anything. Outside check mode, it is never changed.
   diff_mode:
     support: full
     details:
-      - In check mode, one diff per object. In a real run the diffs come from M(rendimiento.addons.addon_apply) and
-        M(rendimiento.addons.addon_prune). Those of an add-on that is held back by a gate other than V(refused) are
-        printed as lines, once this run has its lock.
-      - Values of Secrets, and of fields that the definition names in C(mask), are masked. Whether two of them are equal
-        stays visible.
-      - A long diff is cut after 400 lines. Of more than 100 objects those that matter most are shown. What is cut is
-        said.
+      - Returns diffs only in check mode. In a sync, it prints the changes of a locked add-on that a gate other than
+        V(preflight) stops.
+      - Secret values and the fields in C(mask) are replaced by placeholders that show whether two values are equal.
+      - Shows at most 100 objects and 400 lines per object.
   idempotent:
     support: full
-    details:
-      - It changes nothing.
-notes:
-  - A dry run needs the same rights as the real request. With read rights only, objects are I(unknown).
-  - It needs the right to update, too, for objects that lose fields of a former tool or of which a part becomes empty.
-    Without it these are I(simulated).
-author:
-  - The rendimiento.addons authors (@rendimiento)
 seealso:
   - module: rendimiento.addons.addon_render
   - module: rendimiento.addons.addon_apply
@@ -55,133 +44,127 @@ seealso:
 
 EXAMPLES = r"""
 ---
-- name: Plan every add-on of the run
+- name: Plan all add-ons, and continue if one fails
   rendimiento.addons.addon_diff:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: "{{ item }}"
-  loop: "{{ opened.names }}"
-  register: planned
+  loop: "{{ definitions.names }}"
+  register: plans
   ignore_errors: true
 
-- name: Stop when the dashboard would lose an object
+- name: Fail if a sync would delete an object
   rendimiento.addons.addon_diff:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
-  register: planned
-  failed_when: planned.counts.prune | default(0) > 0
+  register: plan
+  failed_when: plan.counts.prune | default(0) > 0
 """
 
 RETURN = r"""
 path:
-  description: The plan file.
-  returned: always, V(null) when the module fails
+  description: The path of the plan file.
+  returned: success
   type: str
   sample: /run/user/1000/rendimiento-addons-x3k9_a1b/plan/dashboard.json
 counts:
   description:
-    - How many objects there are for each action, which is one of V(create), V(update), V(adopt), V(replace),
-      V(prune), V(keep), V(unchanged) and V(blocked), and how many of them are V(unknown). What does not occur is left
-      out.
-    - In a template, write C(counts["update"]), since C(counts.update) is a method of the dictionary.
-  returned: always, V(null) when the module fails
+    - The number of objects for each of the actions V(create), V(update), V(adopt), V(replace), V(prune), V(keep),
+      V(unchanged) and V(blocked). V(unknown) counts the objects that could not be checked.
+    - Zero counts are omitted. Write C(counts["update"]) in templates, because C(counts.update) is a dictionary method.
+  returned: success
   type: dict
-  sample:
-    create: 1
-    unchanged: 13
+  sample: {create: 1, unchanged: 13}
 pending:
-  description: Whether a sync would change something, or can't tell.
-  returned: always, V(null) when the module fails
+  description: V(true) if a sync would change something, or might.
+  returned: success
   type: bool
   sample: true
 comparable:
-  description:
-    - Whether RV(digest) can be compared with that of another run. V(false) when the cluster's key could not be read
-      and a random one was used.
-  returned: always, V(null) when the module fails
+  description: V(false) if the cluster's hash key is unavailable, so that RV(digest) is valid only in this run.
+  returned: success
   type: bool
   sample: true
 digest:
-  description: A keyed hash over the whole plan, that is the objects, the live state they were compared with, and all
-    actions.
-  returned: always, V(null) when the module fails
+  description: A keyed hash of the desired objects, the live objects and the actions.
+  returned: success
   type: str
   sample: 5e0f7c1b9a3d4e2f8c6b1a0d9e8f7c6b
 gate:
   description:
-    - What holds the plan back, empty when nothing does.
-    - V(refused) when an object is blocked or unknown, or a hook can't run,
-      V(adoption) when it would take over what already runs, V(manual-sync) when changes wait for a sync request.
-      V(review) when it is not the plan that the run expects.
-    - V(uninstall) when others depend on an add-on that is to be uninstalled, or not all is known that this takes.
-  returned: always, V(null) when the module fails
+    - The gate that stops the plan, or an empty string.
+    - V(preflight) means that an object or hook is blocked or could not be checked, or that permissions are missing.
+    - V(adoption) means that existing objects cannot be adopted.
+    - V(review) means that the plan differs from the reviewed plan.
+    - V(manual-sync) means that the changes need approval.
+    - V(uninstall) means that the uninstall is blocked, for example by dependent add-ons.
+  returned: success
   type: str
   sample: adoption
 gate_reason:
-  description: The same in a sentence.
-  returned: always, V(null) when the module fails
+  description: The reason code of RV(gate), or an empty string.
+  returned: success
+  type: str
+  sample: AdoptionRequired
+gate_message:
+  description: The message of RV(gate), or an empty string.
+  returned: success
   type: str
   sample: >-
-    already in the cluster and not this add-on's: Deployment monitoring/dashboard. Set adopt: true to take them over
+    these objects already exist and do not belong to this add-on: Service web/api. Set adopt: true to adopt them
 replanned:
-  description: Why the stored plan was replaced by this new one, empty when it was not.
-  returned: always, V(null) when the module fails
+  description:
+    - The cause for replacing the stored plan, or an empty string.
+    - One of V(HooksRan), V(AddonResourceChanged), V(UninstallStarted), V(ObjectsUnverified) and V(DependencyChanged).
+  returned: success
   type: str
-  sample: postgres-operator, which it depends on, changed in this run
+  sample: DependencyChanged
 hooks:
-  description: The hooks that a sync would run, in their order. Not those that succeeded in an earlier try.
-  returned: always, V(null) when the module fails
+  description: The pending hooks, in execution order.
+  returned: success
   type: list
   elements: dict
-  sample:
-    - name: Job monitoring/migrate
-      event: pre-upgrade
+  sample: [{name: Job monitoring/migrate, event: pre-upgrade}]
 pre_event:
-  description: The event for M(rendimiento.addons.addon_hooks) before the objects, empty when nothing is due then.
-  returned: always, V(null) when the module fails
+  description: The event to pass to M(rendimiento.addons.addon_hooks) before the apply, or an empty string.
+  returned: success
   type: str
   sample: pre-upgrade
 post_event:
-  description: The same after the objects.
-  returned: always, V(null) when the module fails
+  description: The event to pass to M(rendimiento.addons.addon_hooks) after the apply, or an empty string.
+  returned: success
   type: str
-  sample: ""
+  sample: post-upgrade
 layers:
-  description:
-    - In which order everything that the add-on has is applied when all of it is. What is in one layer is applied at the
-      same time, after what it waits for in the layers before.
-    - Of each layer the first 10 objects are named. At most 50 layers are told.
-  returned: always, V(null) when the module fails
+  description: The first 50 layers of the apply order. The objects of one layer are applied in parallel.
+  returned: success
   type: list
   elements: dict
   contains:
     layer:
-      description: Its number, from 1.
+      description: The position, starting at 1.
       type: int
     count:
-      description: How many objects it has.
+      description: The number of objects.
       type: int
     objects:
-      description: Some of them.
+      description: The first 10 objects.
       type: list
       elements: str
-  sample:
-    - layer: 1
-      count: 1
-      objects: [Namespace monitoring]
-    - layer: 2
-      count: 2
-      objects: [ConfigMap monitoring/dashboard, ServiceAccount monitoring/dashboard]
+  sample: [{layer: 1, count: 1, objects: [Namespace monitoring]}]
 diff:
   description:
-    - One entry per object that would change, is not settled, or has fields that stay as they are.
-    - An entry is C(before_header), C(after_header), C(before) and C(after) as masked YAML for people. It is
-      C(prepared) instead, with lines to show as they are, when the texts are long or do not differ.
-    - A second C(prepared) entry tells whose fields are taken, left, absorbed or removed, and what the server warns of.
-    - A last C(prepared) entry counts the objects that are not shown.
-    - The header is the object with its action and verdict.
-  returned: always, empty without check and diff mode
+    - One entry per object that would change, could not be checked, or has ignored fields.
+    - An entry has redacted YAML in C(before) and C(after), with C(before_header) and C(after_header). If the YAML is
+      long or unchanged, the entry has preformatted text in C(prepared) instead.
+    - Additional C(prepared) entries list ownership changes, API server warnings and the number of omitted objects.
+  returned: always, empty unless both check mode and diff mode are on
   type: list
   elements: dict
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: ClusterUnreachable
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_diff
@@ -189,6 +172,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_diff)
 
 

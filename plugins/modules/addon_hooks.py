@@ -1,27 +1,29 @@
-"""Runs one add-on's Helm hooks of one event."""
+"""Run the Helm hooks of an add-on for one event."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_hooks
-short_description: Run an add-on's Helm hooks of one event
+short_description: Run the Helm hooks of an add-on for one event
 version_added: 0.1.0
+author:
+  - The rendimiento.addons authors (@rendimiento)
 description:
-  - Runs the hooks that the plan of M(rendimiento.addons.addon_diff) has due at an event, as Helm does. They are created
-    one after the other by weight, name and kind. Each Job and Pod is waited for, at most C(hookTimeout) of the
-    definition. When all have succeeded, their delete policies are carried out in reverse order.
-  - The first hook that fails ends the event, and the end of its log is shown, with secret values masked.
-  - What ran is recorded in the add-on's record as it ends. A later run repeats nothing that succeeded, and waits for a
-    Job that an earlier one started instead of starting it again.
-  - Hooks may change any object. Call M(rendimiento.addons.addon_diff) again between a pre event and the apply.
-  - Fails when a gate holds the plan back, or when M(rendimiento.addons.addon_status) with
-    O(rendimiento.addons.addon_status#module:state=begin) did not take the add-on's lock.
+  - Runs the pending hooks of an event as Helm does. Creates them in order of weight, name and kind, waits up to
+    C(hookTimeout) for each Job and Pod, and applies their delete policies.
+  - Stops at the first failed hook and prints the end of its log, with secret values redacted.
+  - Saves its progress in the Addon resource. A later run skips the hooks that succeeded, and waits for a running Job
+    instead of starting it again.
+  - Hooks can change any object, so call M(rendimiento.addons.addon_diff) again before the apply.
+  - Fails if a gate stops the plan, or if the run has not locked the add-on with
+    O(rendimiento.addons.addon_status#module:state=begin).
 options:
   event:
     description:
-      - Nothing is done for an event that the plan does not have, such as V(pre-install) in an upgrade.
-      - V(test) runs the test hooks of an add-on that is synced, each time. It needs nothing but
-        M(rendimiento.addons.addon_definitions) before it, takes the lock by itself, and replaces the run's plan.
+      - The hook event. The module does nothing for an event that is not in the plan, such as V(pre-install) in an
+        upgrade.
+      - V(test) runs the test hooks of a synced add-on. It requires only M(rendimiento.addons.addon_definitions),
+        acquires the lock itself, and replaces the stored plan.
     type: str
     required: true
     choices: [pre-install, post-install, pre-upgrade, post-upgrade, pre-delete, post-delete, test]
@@ -32,77 +34,70 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     details:
-      - It returns what the plan says, and starts nothing.
+      - Lists the pending hooks without running them.
   diff_mode:
     support: full
-    details:
-      - One diff per hook, with the object that is created.
   idempotent:
     support: partial
     details:
-      - A hook runs once for one version of an add-on. Tests run whenever they are asked for.
-author:
-  - The rendimiento.addons authors (@rendimiento)
+      - A hook runs once per revision of an add-on. Test hooks run every time.
 seealso:
   - module: rendimiento.addons.addon_diff
   - module: rendimiento.addons.addon_apply
   - name: Chart hooks
-    description: Helm's documentation of the annotations.
+    description: The Helm documentation of the hook annotations.
     link: https://helm.sh/docs/topics/charts_hooks/
 """
 
 EXAMPLES = r"""
 ---
-- name: Run the pre-install or pre-upgrade hooks, whichever are due
+- name: Run the pre-install or pre-upgrade hooks
   rendimiento.addons.addon_hooks:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
-    event: "{{ planned.pre_event }}"
-  when: planned.pre_event is truthy
+    event: "{{ plan.pre_event }}"
+  when: plan.pre_event is truthy
 
-- name: Run the tests of the chart
+- name: Run the chart's tests
   rendimiento.addons.addon_hooks:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
     event: test
 """
 
 RETURN = r"""
 hooks:
-  description: The hooks that were due, in their order.
-  returned: always, V(null) when the module fails for another reason than a hook
+  description: The pending hooks of the event, in execution order.
+  returned: success, or if a hook fails
   type: list
   elements: str
-  sample:
-    - ServiceAccount monitoring/migrate
-    - Job monitoring/migrate
+  sample: [ServiceAccount monitoring/migrate, Job monitoring/migrate]
 runs:
-  description: How each hook ended; empty in check mode.
-  returned: always, V(null) when the module fails for another reason than a hook
+  description: The result of each hook. Empty in check mode.
+  returned: success, or if a hook fails
   type: list
   elements: dict
   contains:
     name:
-      description: The hook.
+      description: The kind, namespace and name.
       type: str
     event:
-      description: The event.
+      description: The hook event.
       type: str
     outcome:
       description: V(Succeeded) or V(Failed).
       type: str
     started:
-      description: When it was started, in UTC; an earlier run may have done that.
+      description: The start time in UTC, which may be in an earlier run.
       type: str
     seconds:
-      description: From then until its end was seen.
+      description: The duration.
       type: int
     message:
-      description: Why it failed, or what is in doubt about its success.
+      description: The error, or a warning about a successful hook.
       type: str
     log:
-      description:
-        - The last lines of its containers, masked. Of a success only where C(helm.sh/hook-output-log-policy) asks.
+      description: The last log lines. A successful hook has them only with C(helm.sh/hook-output-log-policy).
       type: list
       elements: str
   sample:
@@ -112,13 +107,17 @@ runs:
       started: "2026-03-01T09:30:00Z"
       seconds: 12
       message: "BackoffLimitExceeded: Job has reached the specified backoff limit"
-      log:
-        - "migrate-x7k2p/main: the table boards is locked"
+      log: ["migrate-x7k2p/main: the table boards is locked"]
 diff:
-  description: One entry per hook that was, or would be, run, in the form of M(rendimiento.addons.addon_diff).
+  description: One diff per hook, in the format of M(rendimiento.addons.addon_diff).
   returned: always, empty without diff mode
   type: list
   elements: dict
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: HookFailed
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_hooks
@@ -126,6 +125,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_hooks)
 
 

@@ -1,32 +1,33 @@
-"""Marks add-ons, so that the removal of their definition files uninstalls them."""
+"""Request the uninstall of add-ons."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_mark_uninstall
-short_description: Mark add-ons, so that removing their definition files uninstalls them
+short_description: Request the uninstall of add-ons
 version_added: 0.1.0
+author:
+  - The rendimiento.addons authors (@rendimiento)
 description:
-  - Sets the annotation C(rendimiento.ai/uninstall) of Addon records to the git blob id of the definition file, as the
-    last sync read it.
-  - It deletes nothing. The first sync after that very file left git does. The mark does not count for a file that was
-    changed in between.
-  - The playbook C(rendimiento.addons.mark_uninstall) calls this module, and in check mode rehearses the uninstall.
+  - Sets the C(rendimiento.ai/uninstall) annotation of each Addon resource to the git blob ID of its definition file.
+  - This module deletes nothing. The first sync after you remove the file from git uninstalls the add-on. The request
+    does not apply if the file changes in the meantime.
+  - The C(rendimiento.addons.mark_uninstall) playbook calls this module. In check mode, it also previews the uninstall.
 options:
   name:
     description:
-      - The add-ons. When one of them can't be marked, none is.
+      - The names of the add-ons. If any name is invalid, the module changes nothing.
     type: list
     elements: str
     required: true
   state:
     description:
-      - Whether the mark is set or taken back.
+      - V(present) sets the request, and V(absent) withdraws it.
     type: str
-    choices:
-      - present
-      - absent
+    choices: [present, absent]
     default: present
+notes:
+  - Requires only the C(list) and C(patch) permissions on C(addons.rendimiento.ai).
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._cluster
@@ -35,23 +36,17 @@ attributes:
     support: none
   idempotent:
     support: full
-notes:
-  - The caller needs the rights to list and patch C(addons.rendimiento.ai), and no others.
-author:
-  - The rendimiento.addons authors (@rendimiento)
 seealso:
   - module: rendimiento.addons.addon_prune
 """
 
 EXAMPLES = r"""
 ---
-- name: Mark an operator and its databases
+- name: Request the uninstall of an operator and its databases
   rendimiento.addons.addon_mark_uninstall:
-    name:
-      - postgres-clusters
-      - postgres-operator
+    name: [postgres-clusters, postgres-operator]
 
-- name: Take a mark back
+- name: Withdraw a request
   rendimiento.addons.addon_mark_uninstall:
     name: postgres-operator
     state: absent
@@ -59,19 +54,22 @@ EXAMPLES = r"""
 
 RETURN = r"""
 marked:
-  description: Those of O(name) that have the mark afterwards.
-  returned: always, V(null) when the module fails
+  description: The add-ons in O(name) that now have an uninstall request.
+  returned: success
   type: list
   elements: str
-  sample:
-    - postgres-operator
+  sample: [postgres-operator]
 files:
-  description: Their definition files, which are to be removed from git next.
-  returned: always, V(null) when the module fails
+  description: The definition files to remove from git.
+  returned: success
   type: list
   elements: str
-  sample:
-    - addons/postgres-operator.yaml
+  sample: [addons/postgres-operator.yaml]
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: ClusterUnreachable
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
@@ -79,6 +77,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_mark_uninstall)
 
 

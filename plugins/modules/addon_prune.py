@@ -1,26 +1,24 @@
-"""Deletes what left one add-on's source."""
+"""Delete the objects that were removed from the source of an add-on."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_prune
-short_description: Delete what left an add-on's source
+short_description: Delete the objects that were removed from the source of an add-on
 version_added: 0.1.0
+author:
+  - The rendimiento.addons authors (@rendimiento)
 description:
-  - Deletes the objects that the plan of M(rendimiento.addons.addon_diff) wants to prune, and waits until they are
-    gone. These are the objects of the record's inventory that the source has no more, if the definition says
-    C(prune). In an uninstall they are all of the inventory, whatever C(prune) and C(maxDelete) say.
-  - Each object is looked at once more before it is deleted. It has to be the very object of the plan, still labelled
-    as this add-on's, and nothing may ask to keep it.
-  - Never deleted are CustomResourceDefinitions, Namespaces, PersistentVolumeClaims, PersistentVolumes,
-    StorageClasses and VolumeSnapshots, objects with a keep policy such as the annotation C(rendimiento.ai/keep) or
-    C(helm.sh/resource-policy), and objects that a controller made or that another add-on of the run has. RV(kept)
-    tells which and why.
-  - While the add-on is not ready, ConfigMaps, Secrets, ServiceAccounts and rights stay, too. Pods of the version before
-    may need them.
-  - An empty source never prunes, and too many deletions at once are refused; see C(maxDelete) of the definition.
-  - Fails when a gate holds the plan back, or when M(rendimiento.addons.addon_status) with
-    O(rendimiento.addons.addon_status#module:state=begin) did not take the add-on's lock.
+  - Deletes the stale objects in the plan of M(rendimiento.addons.addon_diff), and waits until they are gone. Pruning
+    requires C(prune) in the add-on definition, and C(maxDelete) limits it. An uninstall ignores both settings.
+  - Before each deletion, verifies that the object has the planned UID, the add-on's label and no keep policy.
+  - Never deletes CRDs, Namespaces, PVCs, PersistentVolumes, StorageClasses or VolumeSnapshots. Also keeps objects that
+    belong to a controller or another add-on, or have a keep policy such as C(rendimiento.ai/keep) or
+    C(helm.sh/resource-policy).
+  - Keeps ConfigMaps, Secrets, ServiceAccounts and RBAC objects until the add-on is ready, because old pods may need
+    them.
+  - Fails if a gate stops the plan, or if the run has not locked the add-on with
+    O(rendimiento.addons.addon_status#module:state=begin).
 extends_documentation_fragment:
   - rendimiento.addons._attributes
   - rendimiento.addons._run
@@ -28,15 +26,11 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     details:
-      - It returns what the stored plan says, without a request to the cluster.
+      - Reports the stored plan and sends no requests.
   diff_mode:
     support: full
-    details:
-      - One diff per object, as planned and shown by M(rendimiento.addons.addon_diff).
   idempotent:
     support: full
-author:
-  - The rendimiento.addons authors (@rendimiento)
 seealso:
   - module: rendimiento.addons.addon_diff
   - module: rendimiento.addons.addon_apply
@@ -45,46 +39,48 @@ seealso:
 
 EXAMPLES = r"""
 ---
-- name: Prune what left the source, after everything else was applied
+- name: Prune stale objects after the apply
   rendimiento.addons.addon_prune:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
-  register: pruned
 """
 
 RETURN = r"""
 deleted:
-  description: The objects that were deleted, in the order of the plan; in check mode, those that would be.
-  returned: always, V(null) when the module fails
+  description: The objects that were deleted, or would be in check mode.
+  returned: success
   type: list
   elements: str
-  sample:
-    - ConfigMap monitoring/old-boards
+  sample: [ConfigMap monitoring/old-boards]
 kept:
-  description: The objects that left the source and stay.
-  returned: always, V(null) when the module fails
+  description: The stale objects that were not deleted.
+  returned: success
   type: list
   elements: dict
   contains:
     object:
-      description: The object.
+      description: The kind, namespace and name.
       type: str
     reason:
-      description: Why it stays.
+      description: The reason code.
+      type: str
+    message:
+      description: The reason as text.
       type: str
   sample:
     - object: PersistentVolumeClaim monitoring/dashboard-data
-      reason: PersistentVolumeClaim is a protected kind, never deleted automatically
+      reason: ProtectedKind
+      message: protected kind, never deleted automatically
 diff:
-  description:
-    - One entry per object that was, or would be, deleted.
-    - An entry is C(before_header), C(after_header), C(before) and C(after) as masked YAML for people. It is
-      C(prepared) instead, with lines to show as they are, when the texts are long or do not differ.
-    - A last C(prepared) entry counts the objects that are not shown.
-    - The header is the object with its action and verdict.
+  description: One diff per deleted object, in the format of M(rendimiento.addons.addon_diff).
   returned: always, empty without diff mode
   type: list
   elements: dict
+reason:
+  description: The reason code of the failure.
+  returned: failure
+  type: str
+  sample: PruneFailed
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_prune
@@ -92,6 +88,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_prune)
 
 

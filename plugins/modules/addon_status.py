@@ -1,282 +1,252 @@
-"""The frame of a run and of each add-on in it."""
+"""Queue and lock add-ons, write their status, and summarize a run."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: addon_status
-short_description: Frame a run, from the queue through locks and records to the summary
+short_description: Queue and lock add-ons, write their status, and summarize a run
 version_added: 0.1.0
+author:
+  - The rendimiento.addons authors (@rendimiento)
 description:
-  - Does what stands around planning and applying. It judges all plans together, takes and gives back an add-on's
-    lock, writes down how an add-on ended, and sums up the run.
-  - With O(state=end) and O(state=release) it never fails because of the cluster, since a failure in a C(rescue) or
-    C(always) would take every later add-on with it. What could not be written fails the summary.
-extends_documentation_fragment:
-  - rendimiento.addons._attributes
-  - rendimiento.addons._run
+  - Performs the steps of a run before and after the apply. O(state) selects the step.
+  - O(state=end) and O(state=release) save errors instead of failing, so they are safe in C(rescue) and C(always)
+    sections. O(state=summary) then fails.
 options:
   state:
     description:
-      - V(queue) judges all plans together once every add-on is rendered and planned, with what needs all of them,
-        such as two add-ons that want the same object. It returns the add-ons to converge.
-      - V(begin) takes the lock of O(name) and reads its record again. It returns facts that say how to go on. When
-        another run holds the lock, it waits for at most 75 seconds and then fails.
-      - V(end) writes O(phase), O(message), conditions, inventory and history into the record of O(name). Nothing is
-        written when the record says all of it already.
-      - V(drop) is for an add-on whose definition left git. It keeps everything running, saves the inventory in a
-        Secret of the state namespace (its tombstone), and deletes the record. It is also the last step of an
-        uninstall, whose tombstone has what was kept.
-      - V(release) gives the lock of O(name) back, if this run has it.
-      - V(summary) prints the table of the run, removes the run directory, and fails if O(fail_on) says so.
+      - V(queue) checks all plans against each other, for example for ownership conflicts, and returns the add-ons to
+        reconcile. Call it after all add-ons are planned.
+      - V(begin) locks the add-on, reads its Addon resource again, and returns the branch to take. It waits up to 75
+        seconds for another run to release the lock.
+      - V(end) writes the phase, conditions, inventory and history to the Addon resource if they have changed.
+      - V(remove) deletes the Addon resource of an add-on whose definition was removed. It saves the inventory of the
+        remaining objects in a tombstone Secret.
+      - V(release) releases the lock if this run holds it.
+      - V(summary) prints the results, writes the report files, removes the run directory, and fails according to
+        O(fail_on).
     type: str
     required: true
-    choices:
-      - queue
-      - begin
-      - end
-      - drop
-      - release
-      - summary
+    choices: [queue, begin, end, remove, release, summary]
   name:
     description:
-      - The add-on.
-      - Required if O(state) is V(begin), V(end), V(drop) or V(release).
+      - The name of the add-on. Required if O(state) is V(begin), V(end), V(remove) or V(release).
     type: str
   phase:
     description:
-      - How the add-on ended.
-      - Required if O(state=end).
+      - The final phase of the add-on. Required if O(state=end).
     type: str
-    choices:
-      - Synced
-      - OutOfSync
-      - Blocked
-      - Error
-      - Suspended
+    choices: [Synced, OutOfSync, Blocked, Error, Suspended]
+  reason:
+    description:
+      - The reason code for O(state=end), as another module of this collection returned it.
+      - If the code is empty or unknown, the module uses V(Synced) or V(Suspended) for these phases, and
+        V(UnexpectedError) for the others.
+    type: str
+    default: ''
   message:
     description:
-      - Why, for people. Used if O(state=end).
+      - The status message for O(state=end).
     type: str
     default: ''
   fail_on:
     description:
-      - What makes O(state=summary) fail, besides records and locks that could not be written.
-      - V(Error), V(Blocked) and V(OutOfSync) are phases. V(unknown) means objects that could not be checked.
-        V(changes) means changes that are still pending at the end, which in check mode are all of them.
+      - The results that fail O(state=summary). A failure to write a status or release a lock always fails it.
+      - V(Error), V(Blocked) and V(OutOfSync) match the phase of an add-on. V(unknown) matches objects that could not be
+        checked. V(changes) matches changes that are still pending, which includes all changes in check mode.
     type: list
     elements: str
-    choices:
-      - Error
-      - Blocked
-      - OutOfSync
-      - unknown
-      - changes
-    default:
-      - Error
+    choices: [Error, Blocked, OutOfSync, unknown, changes]
+    default: [Error]
   summary_file:
     description:
-      - File on the host of this step that the summary is written to, as JSON, in check mode, too. Used if
-        O(state=summary).
+      - With O(state=summary), writes the summary to this file as JSON.
     type: path
   preview_file:
     description:
-      - File on the host of this step that a preview of all plans is written to, as Markdown for a comment at a pull
-        request, in check mode, too. In a real run it holds what was planned. Secrets are masked, and texts of others
-        stand in code, so that they mention nobody. Used if O(state=summary).
+      - With O(state=summary), writes all plans to this file as Markdown for a pull request comment. Secrets are
+        redacted.
     type: path
   preview_size:
     description:
-      - Most bytes of O(preview_file), at least 500; V(0) for no limit. What is cut is told in it. The default is what a
-        comment on GitHub can take.
+      - The maximum size of O(preview_file) in bytes. Use at least V(500), or V(0) for no limit. The default fits in a
+        GitHub comment.
     type: int
     default: 60000
   plan_file:
     description:
-      - File on the host of this step that all plans are written to, as JSON with a patch (RFC 6902) for each object
-        that would change, secrets masked. Its form is that of C(docs/plan.schema.json) of the collection. Used if
-        O(state=summary).
+      - With O(state=summary), writes all plans to this file as JSON. Secrets are redacted. See
+        C(docs/plan.schema.json) for the format.
     type: path
   keep_run:
     description:
-      - Whether O(state=summary) leaves the run directory, to look at. It holds the login of the run.
+      - With O(state=summary), keeps the run directory for debugging. The directory contains the cluster credentials.
     type: bool
     default: false
+extends_documentation_fragment:
+  - rendimiento.addons._attributes
+  - rendimiento.addons._run
 attributes:
   check_mode:
     details:
-      - V(queue) and V(summary) do the same as in a real run; neither writes to the cluster. V(begin), V(end), V(drop)
-        and V(release) touch neither lock nor record, and V(begin) says that the add-on is active. V(queue) reports a
-        change when the record of an add-on whose definition left git would be dropped, as V(drop) does.
+      - V(queue) and V(summary) work as usual, and V(summary) writes its files. V(queue) reports a change if an add-on
+        would be orphaned. The other states do nothing, and V(begin) returns RV(active=true).
   diff_mode:
     support: none
-    details:
-      - What it writes are records and locks of the collection itself.
   idempotent:
     support: partial
     details:
-      - V(drop) always reports a change. V(begin) and V(release) take and give back a lock each time, and V(end) may
-        write the record; none of them reports a change.
-author:
-  - The rendimiento.addons authors (@rendimiento)
+      - V(remove) always reports a change. V(begin), V(end) and V(release) write locks and statuses, but never
+        report a change.
 seealso:
   - module: rendimiento.addons.addon_definitions
 """
 
 EXAMPLES = r"""
 ---
-- name: Judge all plans together
+- name: Queue the add-ons that have changes
   rendimiento.addons.addon_status:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     state: queue
   register: queue
 
-- name: Take the lock of an add-on
+- name: Lock an add-on
   rendimiento.addons.addon_status:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
     state: begin
   register: dashboard
 
-- name: Record that somebody paused it
+- name: Set the phase if the add-on is suspended or paused
   rendimiento.addons.addon_status:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
     state: end
     phase: Suspended
-    message: "{{ dashboard.reason }}"
+    reason: "{{ dashboard.reason }}"
+    message: "{{ dashboard.message }}"
   when: dashboard.suspended
 
-- name: Give the lock back
+- name: Release the lock
   rendimiento.addons.addon_status:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     name: dashboard
     state: release
 
-- name: Sum up, and fail when anything is not as git says
+- name: Print the summary, and fail if changes are pending
   rendimiento.addons.addon_status:
-    run: "{{ opened.run }}"
+    run: "{{ definitions.run }}"
     state: summary
-    fail_on:
-      - Error
-      - Blocked
-      - changes
+    fail_on: [Error, Blocked, changes]
     summary_file: /tmp/addons.json
-    preview_file: /tmp/addons.md
-    plan_file: /tmp/addons-plan.json
 """
 
 RETURN = r"""
-converge:
-  description:
-    - The add-ons that have something to apply, prune, record or drop, dependencies first.
-  returned: if O(state=queue)
+reconcile:
+  description: The add-ons that have objects or a status to write, in the order in which to reconcile them.
+  returned: when O(state=queue)
   type: list
   elements: str
-  sample:
-    - postgres-clusters
+  sample: [postgres-clusters]
 skip:
   description:
-    - If O(state=queue), the add-ons that are left out because of one that they depend on, with the reason.
-    - If O(state=begin), whether this add-on has to be left out, since one that it depends on failed in the meantime.
-  returned: if O(state) is V(queue) or V(begin)
+    - For O(state=queue), the C(reason) and C(message) of each add-on that is skipped because of a dependency, by name.
+    - For O(state=begin), V(true) if a dependency has failed since then.
+  returned: when O(state) is V(queue) or V(begin)
   type: raw
-  sample:
-    postgres-clusters: depends on postgres-operator, which failed
+  sample: {postgres-clusters: {reason: DependencyFailed, message: dependency postgres-operator failed}}
 active:
-  description: Whether the add-on is to be rendered, planned and applied. True when none of the other facts is.
-  returned: if O(state=begin)
+  description: V(true) if the add-on should be synced. Exactly one of the five flags is V(true).
+  returned: when O(state=begin)
   type: bool
   sample: true
 removed:
-  description: Whether its definition left git, so that V(drop) is due.
-  returned: if O(state=begin)
+  description: V(true) if the definition was removed without an uninstall request. Continue with O(state=remove).
+  returned: when O(state=begin)
   type: bool
   sample: false
 uninstall:
-  description:
-    - Whether its definition left git and its record is marked for uninstall. RV(removed) is V(false) then.
-  returned: if O(state=begin)
+  description: V(true) if the definition was removed after an uninstall request.
+  returned: when O(state=begin)
   type: bool
   sample: false
 suspended:
-  description: Whether it is suspended in git or paused by annotation.
-  returned: if O(state=begin)
+  description: V(true) if the add-on is suspended by its definition or paused by the annotation.
+  returned: when O(state=begin)
   type: bool
   sample: false
-reason:
-  description: Why it is not active, empty when it is.
-  returned: if O(state=begin)
-  type: str
-  sample: "paused by annotation: disk replacement"
 phase:
-  description: The add-on's phase in this run; empty as long as nothing decided it, and after V(drop).
-  returned: if O(state) is V(end), V(drop) or V(release)
+  description: The phase in this run. Empty if no step has set it, and after V(remove).
+  returned: when O(state) is V(end), V(remove) or V(release)
   type: str
   sample: Synced
-message:
-  description: Why, for people.
-  returned: if O(state) is V(end), V(drop) or V(release)
+reason:
+  description: The reason code of the failure, the branch or the phase. Empty if there is none.
+  returned: failure, or when O(state) is V(begin), V(end), V(remove) or V(release)
   type: str
-  sample: ''
+  sample: Paused
+message:
+  description: The message for RV(reason).
+  returned: when O(state) is V(begin), V(end), V(remove) or V(release)
+  type: str
+  sample: "paused by annotation: disk replacement"
 addons:
-  description: The add-ons of the run, by name. The same is set as the stat C(addon_summary), and written to
-    O(summary_file). A preview with O(plan_file) also sets the stat C(addon_plan), the plan without any content.
-  returned: if O(state=summary), V(null) when it fails
+  description:
+    - The result of each add-on, by name. In check mode, the counts are predictions.
+    - The module also saves this value in O(summary_file) and in the C(addon_summary) stat. In check mode with
+      O(plan_file), it saves an outline of the plans in the C(addon_plan) stat.
+  returned: success, when O(state=summary)
   type: dict
   contains:
     phase:
-      description: The phase; V(-) when the record was dropped.
+      description: The phase, or V(-) if the Addon resource was deleted.
+      type: str
+    reason:
+      description: The reason code.
+      type: str
+    message:
+      description: The error, or a description of the result.
       type: str
     created:
-      description: Objects that were created; in check mode, would be.
+      description: The number of created objects.
       type: int
     updated:
-      description: Objects that were updated or replaced; in check mode, would be.
+      description: The number of updated or replaced objects.
       type: int
     adopted:
-      description: Objects that were taken over with no change but label and field ownership; in check mode, would be.
+      description: The number of objects for which only the label and field ownership changed.
       type: int
     unchanged:
-      description: Objects that are as the source says.
+      description: The number of objects that already matched the source.
       type: int
     pruned:
-      description: Objects that were deleted; in check mode, would be.
+      description: The number of deleted objects.
       type: int
     kept:
-      description: Objects that left the source and stay.
+      description: The number of stale objects that were not deleted.
       type: int
     unknown:
-      description: Objects that could not be checked.
+      description: The number of objects that could not be checked.
       type: int
     pending:
-      description: Whether changes are still pending.
+      description: V(true) if changes are still pending.
       type: bool
     kept_objects:
-      description: The kept objects, each with the reason.
+      description: The stale objects that were not deleted. Each entry has C(object), C(reason) and C(message).
+      type: list
+      elements: dict
+    blocked_objects:
+      description: The objects that were skipped because of a dependency, in the same format as C(kept_objects).
+      type: list
+      elements: dict
+    hook_runs:
+      description: The results of the hooks, as M(rendimiento.addons.addon_hooks) returns them.
+      type: list
+      elements: dict
+    pod_logs:
+      description: The last log lines of the pods that are not ready.
       type: list
       elements: str
-    held_back_objects:
-      description:
-        - The objects that were not applied, since they wait for others that failed or are not ready, each with those.
-      type: list
-      elements: str
-    why:
-      description: Error, reason, what would be deleted or could not be checked, or what was kept, in a sentence.
-      type: str
-  sample:
-    dashboard:
-      adopted: 0
-      created: 0
-      held_back_objects: []
-      kept: 0
-      kept_objects: []
-      pending: false
-      phase: Synced
-      pruned: 1
-      unchanged: 13
-      unknown: 0
-      updated: 1
-      why: ''
 """
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_status
@@ -284,6 +254,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.ba
 
 
 def main() -> None:
+    """Run the module."""
     run_module(addon_status, required_if=addon_status.REQUIRED_IF)
 
 

@@ -1,7 +1,7 @@
-"""The one base of the collection's action plugins: the same entry point as the module, inside the controller process.
+"""The base class of the action plugins, which run a module's entry point in the controller process.
 
-In-process a step costs milliseconds where a shipped module costs a third of a second, and it can show progress. That is
-only right where the module would run on this very machine as this very user: connection local, no become.
+An in-process step takes milliseconds instead of a third of a second, and it can display progress. It is equivalent to
+the module only with a local connection and without become, so all other tasks run the module.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import os
 from pathlib import Path
 from typing import Any, ClassVar
 
-# Imported here once, by the controller: workers are forked from it and pay nothing (an import per task is dear).
+# Workers are forked from the controller, so importing these here saves a slow import in every task.
 try:
     import jsonpatch  # noqa: F401
     import jsonschema  # noqa: F401
@@ -26,17 +26,29 @@ from ansible.module_utils.errors import UnsupportedError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils.common.errors import AddonError
-from ..module_utils.entry_points.base import EntryPoint, Invocation, failed, mask_no_log_values, missing_library
-from ..module_utils.entry_points.options import FILE_OPTIONS, refuse_wrong_types
-from ..module_utils.entry_points.signals import interruptible
-from ..module_utils.k8s.api.kubeconfig import VAULT_HEADER, refuse_content
+from ..module_utils.common.errors import AddonError, CredentialError, OptionError
+from ..module_utils.entry_points.base import (
+    EntryPoint,
+    Invocation,
+    build_failure_result,
+    call_entry_point,
+    find_missing_library,
+    redact_no_log_values,
+)
+from ..module_utils.entry_points.options import FILE_OPTIONS, validate_argument_types
+from ..module_utils.entry_points.signals import handle_interrupts
+from ..module_utils.k8s.api.kubeconfig import VAULT_HEADER, reject_inline_kubeconfig
 
 display = Display()
 
 
 class AddonAction(ActionBase):
-    """:cvar ENTRY_POINT: the file in ``module_utils/entry_points`` that this action calls."""
+    """An action plugin that calls an entry point.
+
+    Attributes:
+        ENTRY_POINT: The file in `module_utils/entry_points`.
+        CONSTRAINTS: Further arguments for the argument validation, such as `required_if`.
+    """
 
     ENTRY_POINT: ClassVar[EntryPoint]
     CONSTRAINTS: ClassVar[dict[str, Any]] = {}
@@ -45,91 +57,85 @@ class AddonAction(ActionBase):
     _supports_async = False
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """Run the task and print its report."""
         super().run(tmp, task_vars)
         try:
-            refuse_content(self._task.args.get("kubeconfig") or "")
+            reject_inline_kubeconfig(self._task.args.get("kubeconfig") or "")
         except AddonError as error:
-            return self._refused_secret(error)
+            return self._fail_with_secret_argument(error)
         try:
-            refuse_wrong_types(self.ENTRY_POINT.ARGUMENT_SPEC, self._task.args)
+            validate_argument_types(self.ENTRY_POINT.ARGUMENT_SPEC, self._task.args)
         except AddonError as error:
-            return self._failed(str(error))
+            return self._fail(error)
         if self._play_context.become or self._connection.transport != "local":
             result: dict[str, Any] = self._execute_module(task_vars=task_vars)
         else:
-            result = self._run_here()
-        # Shown here, readable, and not once more inside of a failed task's result.
+            result = self._run_in_process()
+        # The report is removed so that Ansible does not print it again as part of a failed result.
         for line in result.pop("report", []):
             display.display(line)
         return result
 
-    def _refused_secret(self, error: AddonError) -> dict[str, Any]:
-        """Before anything logs the arguments; of a loop, the items are not shown either: each may be such a secret."""
+    def _fail(self, error: AddonError) -> dict[str, Any]:
+        return build_failure_result(self.ENTRY_POINT, self._task.args, error)
+
+    def _fail_with_secret_argument(self, error: AddonError) -> dict[str, Any]:
+        """Fail before the arguments are logged. Loop items are hidden too, because they may contain the secret."""
         if self._task.loop is not None:
             display.error(str(error), wrap_text=False)
-        return {**self._failed(str(error)), "_ansible_no_log": self._task.loop is not None}
+        return {**self._fail(error), "_ansible_no_log": self._task.loop is not None}
 
-    def _failed(self, message: str) -> dict[str, Any]:
-        return failed(self.ENTRY_POINT, self._task.args, message)
-
-    def _run_here(self) -> dict[str, Any]:
-        missing = missing_library()
-        if missing:
-            return self._failed(missing)
+    def _run_in_process(self) -> dict[str, Any]:
+        if error := find_missing_library():
+            return self._fail(error)
         environment: dict[str, str] = {}
         self._compute_environment_string(environment)
         os.environ.update(environment)
-        # Ansible's tagged strings stay outside of the core: one round trip leaves plain ones.
+        # The JSON round trip turns Ansible's tagged strings into plain ones.
         arguments = json.loads(json.dumps(self._task.args))
-        validator = ArgumentSpecValidator(self.ENTRY_POINT.ARGUMENT_SPEC, **self.CONSTRAINTS)
-        validated = validator.validate(arguments)
+        validated = ArgumentSpecValidator(self.ENTRY_POINT.ARGUMENT_SPEC, **self.CONSTRAINTS).validate(arguments)
+        result: dict[str, Any] = redact_no_log_values(self._call(validated), validated._no_log_values)
+        return result
+
+    def _call(self, validated: ValidationResult) -> dict[str, Any]:
         if validated.error_messages:
-            return self._masked({"failed": True, "msg": self._refusal(validated)}, validated)
-        try:
-            decrypted = self._decrypted(validated.validated_parameters)
-        except AnsibleError as error:
-            return self._masked(self._failed(str(error)), validated)
-        invocation = Invocation(
-            check=bool(self._task.check_mode),
-            diff=bool(self._task.diff),
-            progress=display.display,
-            process=os.getppid(),
-            decrypted=decrypted,
-        )
+            return {"failed": True, "msg": self._format_errors(validated), "reason": OptionError.code.value}
         parameters = validated.validated_parameters
         try:
-            with interruptible(parameters.get("run")):
-                result = self.ENTRY_POINT.call(parameters, invocation).to_ansible()
+            decrypted_files = self._decrypt_files(parameters)
         except AddonError as error:
-            result = self._failed(str(error))
-        twice = [f"Both option {one['option']} and its alias {one['alias']} are set." for one in validated._warnings]
-        warnings = [*twice, *result.get("warnings", [])]
-        return self._masked({**result, "warnings": warnings} if warnings else result, validated)
+            return self._fail(error)
+        invocation = Invocation(
+            check_mode=bool(self._task.check_mode),
+            diff_mode=bool(self._task.diff),
+            on_progress=display.display,
+            pid=os.getppid(),
+            decrypted_files=decrypted_files,
+        )
+        with handle_interrupts(parameters.get("run")):
+            result = call_entry_point(self.ENTRY_POINT, parameters, invocation)
+        warnings = [
+            *(f"Both option {pair['option']} and its alias {pair['alias']} are set." for pair in validated._warnings),
+            *result.get("warnings", []),
+        ]
+        return {**result, "warnings": warnings} if warnings else result
 
-    def _decrypted(self, parameters: dict[str, Any]) -> dict[str, str]:
-        """The plain text of encrypted files that options name, in memory alone.
-
-        :raises AnsibleError: there is no password that opens one.
-        """
-        named = [path for name in FILE_OPTIONS for path in (parameters.get(name) or "").split(os.pathsep)]
-        texts: dict[str, str] = {}
-        for path in filter(None, named):
+    def _decrypt_files(self, parameters: dict[str, Any]) -> dict[str, str]:
+        """Decrypt the vault-encrypted files of the connection options in memory, and return their content by path."""
+        paths = [path for name in FILE_OPTIONS for path in (parameters.get(name) or "").split(os.pathsep)]
+        contents: dict[str, str] = {}
+        for path in filter(None, paths):
             file = Path(path).expanduser().absolute()
             if file.is_file() and os.access(file, os.R_OK) and file.read_bytes().startswith(VAULT_HEADER.encode()):
                 try:
-                    texts[path] = str(self._loader.get_text_file_contents(str(file)))
+                    contents[path] = str(self._loader.get_text_file_contents(str(file)))
                 except AnsibleError as error:
-                    raise AnsibleError(f"{path}: can't be decrypted: {error.message}") from None
-        return texts
+                    raise CredentialError(f"cannot decrypt the file: {error.message}", subject=path) from None
+        return contents
 
-    def _refusal(self, validated: ValidationResult) -> str:
-        """What is wrong with the arguments, in the words in which a module says it."""
-        unsupported = f"Unsupported parameters for ({self._task.resolved_action}) module: "
+    def _format_errors(self, validated: ValidationResult) -> str:
+        """Format validation errors as `AnsibleModule` does."""
+        prefix = f"Unsupported parameters for ({self._task.resolved_action}) module: "
         return "; ".join(
-            f"{unsupported if isinstance(error, UnsupportedError) else ''}{error}" for error in validated.errors
+            f"{prefix if isinstance(error, UnsupportedError) else ''}{error}" for error in validated.errors
         )
-
-    @staticmethod
-    def _masked(result: dict[str, Any], validated: ValidationResult) -> dict[str, Any]:
-        masked: dict[str, Any] = mask_no_log_values(result, validated._no_log_values)
-        return masked

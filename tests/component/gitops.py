@@ -31,7 +31,7 @@ def git_settings(monkeypatch: pytest.MonkeyPatch, settings: dict[str, str]) -> N
 
 @cache
 def _initial_files() -> dict[str, bytes]:
-    """Run ``git init`` once and return the files that it writes."""
+    """Run `git init` once and return the files that it writes."""
     with tempfile.TemporaryDirectory() as directory:
         command = ["git", "init", "--quiet", "--template=", "--initial-branch=main", directory]
         subprocess.run(command, env={**os.environ, **IDENTITY}, check=True)
@@ -39,7 +39,7 @@ def _initial_files() -> dict[str, bytes]:
 
 
 class Repository:
-    """A repository with the branch ``main``. In ``write`` and ``commit``, the content ``None`` removes a file."""
+    """A repository with the branch `main`. Pass None as the content of a file to delete it."""
 
     def __init__(self, path: Path) -> None:
         self.path = path

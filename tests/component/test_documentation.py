@@ -35,8 +35,8 @@ def documentation() -> dict[str, Any]:
         text=True,
         check=True,
     )
-    found: dict[str, Any] = json.loads(result.stdout)
-    return {name.rpartition(".")[2]: entry for name, entry in found.items()}
+    pages: dict[str, Any] = json.loads(result.stdout)
+    return {name.rpartition(".")[2]: entry for name, entry in pages.items()}
 
 
 def argument_spec(name: str) -> dict[str, dict[str, Any]]:
@@ -44,7 +44,7 @@ def argument_spec(name: str) -> dict[str, dict[str, Any]]:
     return spec
 
 
-def facts(option: dict[str, Any]) -> dict[str, Any]:
+def comparable_properties(option: dict[str, Any]) -> dict[str, Any]:
     """Return the properties of an option that both the documentation and the argument spec define."""
     return {
         "type": option.get("type", "str"),
@@ -58,8 +58,10 @@ def facts(option: dict[str, Any]) -> dict[str, Any]:
 
 @pytest.mark.parametrize("name", MODULES)
 def test_documented_options_match_argument_spec(name: str, documentation: dict[str, Any]) -> None:
-    documented = {option: facts(entry) for option, entry in documentation[name]["doc"]["options"].items()}
-    assert documented == {option: facts(entry) for option, entry in argument_spec(name).items()}
+    documented = {
+        option: comparable_properties(entry) for option, entry in documentation[name]["doc"]["options"].items()
+    }
+    assert documented == {option: comparable_properties(entry) for option, entry in argument_spec(name).items()}
 
 
 @pytest.mark.parametrize("name", MODULES)
@@ -72,29 +74,24 @@ def test_environment_variable_fallbacks_are_documented(name: str, documentation:
 
 @pytest.mark.parametrize("name", MODULES)
 def test_documented_return_values_match_results(name: str, documentation: dict[str, Any]) -> None:
-    diff = {"diff"} if name in SHOWS_DIFFS else set()
-    assert documentation[name]["return"].keys() == returned_values(name) | diff
+    names = importlib.import_module(f"{ENTRY_POINTS}.{name}").RETURNS
+    groups = [names] if isinstance(names, tuple) else names.values()
+    assert documentation[name]["return"].keys() == {"reason"}.union(*groups)
 
 
-@pytest.mark.parametrize("name", MODULES)
+# tests/unit/entry_points/test_addon_status.py checks each state of addon_status.
+@pytest.mark.parametrize("name", [name for name in MODULES if name != "addon_status"])
 @pytest.mark.case("B70")
 def test_failed_step_returns_same_keys_as_successful_step(name: str) -> None:
     names = importlib.import_module(f"{ENTRY_POINTS}.{name}").RETURNS
-    known = set(names) if isinstance(names, tuple) else {one for each in names.values() for one in each}
-    assert known == returned_values(name) | ({"diff"} if name in SHOWS_DIFFS else set())
-    if not isinstance(names, tuple):
-        assert list(names) == argument_spec(name)["state"]["choices"]
+    assert set(names) == returned_values(name) | ({"diff"} if name in SHOWS_DIFFS else set())
 
 
 @pytest.mark.parametrize("name", MODULES)
 def test_documented_attributes_match_check_and_diff_support(name: str, documentation: dict[str, Any]) -> None:
     attributes = documentation[name]["doc"]["attributes"]
     assert attributes["check_mode"]["support"] == "full"
-    assert (
-        (attributes["diff_mode"]["support"] == "full")
-        == (name in SHOWS_DIFFS)
-        == ("diff" in arguments_of_results(name))
-    )
+    assert (attributes["diff_mode"]["support"] == "full") == (name in SHOWS_DIFFS) == ("diff" in result_arguments(name))
     assert attributes["action_group"]["membership"] == [f"{COLLECTION}.addon"]
     assert all("support" in attribute for attribute in attributes.values())
 
@@ -102,7 +99,7 @@ def test_documented_attributes_match_check_and_diff_support(name: str, documenta
 @pytest.mark.parametrize("name", MODULES)
 def test_examples_use_existing_options(name: str, documentation: dict[str, Any]) -> None:
     specs = {f"{COLLECTION}.{module}": argument_spec(module) for module in MODULES}
-    tasks = list(_mappings(yaml.safe_load(documentation[name]["examples"])))
+    tasks = list(_walk_maps(yaml.safe_load(documentation[name]["examples"])))
     assert any(f"{COLLECTION}.{name}" in task for task in tasks)
     for task in tasks:
         for module in task.keys() & specs.keys():
@@ -140,29 +137,29 @@ def test_role_uses_exactly_its_declared_arguments(role_defaults: dict[str, Any])
 # Source inspection
 
 
-def results(name: str) -> list[ast.Call]:
-    """Return the ``Result(...)`` calls of an entry point."""
+def find_result_calls(name: str) -> list[ast.Call]:
+    """Return the `Result(...)` calls of an entry point."""
     tree = ast.parse((PLUGINS / f"module_utils/entry_points/{name}.py").read_text())
     calls = [node for node in ast.walk(tree) if isinstance(node, ast.Call)]
     return [call for call in calls if isinstance(call.func, ast.Name) and call.func.id == "Result"]
 
 
-def arguments_of_results(name: str) -> set[str]:
-    return {keyword.arg for call in results(name) for keyword in call.keywords if keyword.arg}
+def result_arguments(name: str) -> set[str]:
+    return {keyword.arg for call in find_result_calls(name) for keyword in call.keywords if keyword.arg}
 
 
 def returned_values(name: str) -> set[str]:
-    found: set[str] = set()
-    for call in results(name):
+    names: set[str] = set()
+    for call in find_result_calls(name):
         for keyword in call.keywords:
             if keyword.arg == "values":
                 assert isinstance(keyword.value, ast.Dict)
-                found |= {str(key.value) for key in keyword.value.keys if isinstance(key, ast.Constant)}
-    return found
+                names |= {str(key.value) for key in keyword.value.keys if isinstance(key, ast.Constant)}
+    return names
 
 
-def _mappings(value: Any) -> Any:
+def _walk_maps(value: Any) -> Any:
     if isinstance(value, dict):
         yield value
     for item in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
-        yield from _mappings(item)
+        yield from _walk_maps(item)

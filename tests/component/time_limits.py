@@ -1,4 +1,4 @@
-"""Expire the time limit of a subprocess on a condition instead of waiting for it."""
+"""A helper that triggers subprocess timeouts on a condition, so that tests do not wait for them."""
 
 from __future__ import annotations
 

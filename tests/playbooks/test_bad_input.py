@@ -11,7 +11,7 @@ from tests.support.objects import config_map
 
 
 def assert_single_error(run: PlaybookRun, *parts: str) -> None:
-    assert [part for part in parts if part not in run.failed().error] == [], run.output
+    assert [part for part in parts if part not in run.assert_failed().error] == [], run.output
     assert run.output.count("[ERROR]") == 1, run.output
     assert run.changed == 0
 
@@ -27,12 +27,12 @@ def test_role_requires_addon_repo(ansible: Ansible) -> None:
 @pytest.mark.case("B64", "B66")
 def test_role_accepts_string_variables_and_reports_a_missing_kubeconfig_once(ansible: Ansible) -> None:
     ansible.repository.addon("playbook-bad-input", config_map("settings"))
-    strings = "addon_workers=4 addon_program_seconds=60 addon_keep_run=false addon_fail_on=Error"
+    strings = "addon_workers=4 addon_command_timeout=60 addon_keep_run=false addon_fail_on=Error"
 
     run = ansible.run("sync", "--extra-vars", strings, kubeconfig="/no/such/file")
 
-    assert_single_error(run, "/no/such/file: there is no such kubeconfig", "addon_kubeconfig")
-    assert not ansible.leftovers()
+    assert_single_error(run, "/no/such/file: kubeconfig not found", "addon_kubeconfig")
+    assert not ansible.list_leftover_files()
 
 
 def test_verbose_output_omits_credentials_in_the_repository_url(ansible: Ansible) -> None:
@@ -40,5 +40,5 @@ def test_verbose_output_omits_credentials_in_the_repository_url(ansible: Ansible
 
     run = ansible.run("sync", "-vvv", repo=url)
 
-    assert_single_error(run, "no credentials in a URL")
+    assert_single_error(run, "must not contain credentials")
     assert "swordfish" not in run.output + json.dumps(run.results)

@@ -31,8 +31,8 @@ GENERATED = {"FILES.json", "MANIFEST.json"}
 
 
 def readme_blocks() -> list[str]:
-    """Return the shell blocks of the section "On your own cluster": installation, then usage."""
-    section = (ROOT / "README.md").read_text().partition("\n## On your own cluster\n")[2].partition("\n## ")[0]
+    """Return the shell blocks of the section "Install": installation, then usage."""
+    section = (ROOT / "README.md").read_text().partition("\n## Install\n")[2].partition("\n## ")[0]
     return re.findall(r"^```sh\n(.*?)^```", section, re.MULTILINE | re.DOTALL)
 
 
@@ -49,7 +49,7 @@ class User:
 
     def shell(self, script: str, directory: Path) -> str:
         """Run the script, require every command to succeed, and return its standard output."""
-        removed = ("ANSIBLE_", "PYTHON", "VIRTUAL_ENV", "XDG_CACHE_HOME", "COVERAGE_")
+        removed = ("ANSIBLE_", "PYTHON", "VIRTUAL_ENV", "XDG_CACHE_HOME", "COVERAGE_", "KUBECONFIG", "K8S_AUTH_")
         path = [entry for entry in os.get_exec_path() if not Path(entry).is_relative_to(sys.prefix)]
         environment = {name: value for name, value in os.environ.items() if not name.startswith(removed)} | {
             "HOME": str(self.home),
@@ -85,7 +85,7 @@ class User:
 
 @pytest.fixture(scope="module")
 def user() -> Iterator[User]:
-    """A user who ran the README's install commands in a copy of the checkout."""
+    """Provide a user who ran the README's install commands in a copy of the checkout."""
     # Outside pytest's directories, so that the search for leaked secrets does not read the virtual environment.
     with tempfile.TemporaryDirectory() as directory:
         user = User(Path(directory, "home"), Path(directory, "checkout"))
@@ -104,7 +104,7 @@ def user() -> Iterator[User]:
 
 
 def test_guide_has_same_install_commands_as_readme() -> None:
-    assert readme_blocks()[0] in (ROOT / "docs/using-on-your-cluster.md").read_text()
+    assert readme_blocks()[0] in (ROOT / "docs/how-to/install.md").read_text()
 
 
 def test_readme_commands_preview_and_sync_from_another_directory(user: User, cluster: Cluster, kube: Kube) -> None:

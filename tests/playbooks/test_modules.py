@@ -1,4 +1,4 @@
-"""Modules behave the same in the controller's process and when Ansible ships them, and never show credentials."""
+"""Modules behave the same in the controller process and when Ansible ships them, and never show credentials."""
 
 from __future__ import annotations
 
@@ -13,16 +13,17 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from local_cluster import Cluster
 from tests.support import sampling
-from tests.support.ansible_driver import ROOT, SHIPPED, Ansible, PlaybookRun
+from tests.support.ansible_driver import REMOTE_CONNECTION, ROOT, Ansible, PlaybookRun
 from tests.support.audit import Audit
 from tests.support.engine import Engine
 from tests.support.kube import Kube
 from tests.support.objects import config_map, secret
-from tests.support.secrecy import note
+from tests.support.secrecy import register_secret
 
-CONNECTIONS = ["local", pytest.param(SHIPPED, marks=pytest.mark.long)]
+CONNECTIONS = ["local", pytest.param(REMOTE_CONNECTION, marks=pytest.mark.long)]
 VAULT_PASSWORD = "swordfish-of-the-vault"
 UNREACHABLE = "https://127.0.0.1:9"
 
@@ -39,20 +40,20 @@ def task(module: str, connection: str = "local", /, **arguments: Any) -> dict[st
 
 def messages(run: PlaybookRun) -> list[str]:
     """Return the error of each module call, or an empty string if it succeeded."""
-    return [result.get("msg", "") for _, result in run.succeeded().results]
+    return [result.get("msg", "") for _, result in run.assert_succeeded().results]
 
 
 @pytest.fixture(scope="module")
 def token(kube: Kube, tmp_path_factory: pytest.TempPathFactory) -> str:
     path = "/api/v1/namespaces/rendimiento-system/serviceaccounts/rendimiento-addons/token"
     value = str(kube.request("POST", path, {"spec": {}})["status"]["token"])
-    note(tmp_path_factory.mktemp("token"), value)
+    register_secret(tmp_path_factory.mktemp("token"), value)
     return value
 
 
 @pytest.fixture
 def kubeconfig(token: str, cluster: Cluster) -> dict[str, Any]:
-    """The content of a kubeconfig with the token."""
+    """Return the content of a kubeconfig with the token."""
     content: dict[str, Any] = yaml.safe_load(cluster.kubeconfig.read_text())
     return content | {"users": [{"name": "admin", "user": {"token": token}}]}
 
@@ -60,7 +61,9 @@ def kubeconfig(token: str, cluster: Cluster) -> dict[str, Any]:
 def test_shipped_module_honors_check_mode_and_the_task_environment(
     ansible: Ansible, cluster: Cluster, audit: Audit
 ) -> None:
-    tasks = [task("addon_bootstrap", connection, state_namespace="elsewhere") for connection in ("local", SHIPPED)]
+    tasks = [
+        task("addon_bootstrap", connection, state_namespace="elsewhere") for connection in ("local", REMOTE_CONNECTION)
+    ]
     environment = {"K8S_AUTH_KUBECONFIG": str(cluster.kubeconfig)}
     mark = audit.mark()
 
@@ -79,22 +82,27 @@ def test_whole_sync_with_shipped_modules_equals_the_in_process_one(new_engine: C
     for repository, name in ((engine.repository, "modules-local"), (ansible.repository, "modules-shipped")):
         repository.write(f"{name}/Chart.yaml", "{apiVersion: v2, name: chart, version: 0.1.0}")
         repository.write(
-            f"{name}/templates/all.yaml", [config_map("settings"), secret("login", data={"key": "swordfish"})]
+            f"{name}/templates/all.yaml", [config_map("settings"), secret("credentials", data={"key": "swordfish"})]
         )
         repository.define(name, patches=[{"patch": yaml.safe_dump(config_map("settings", data={"key": "patched"}))}])
 
     expected = engine.sync()
     shipped = ansible.run(
-        "sync", "--diff", "-vvv", "-e", f"ansible_connection={SHIPPED}", repo=f"file://{ansible.repository.path}"
+        "sync",
+        "--diff",
+        "-vvv",
+        "-e",
+        f"ansible_connection={REMOTE_CONNECTION}",
+        repo=f"file://{ansible.repository.path}",
     )
 
-    assert shipped.synced("modules-shipped").addons["modules-shipped"] == expected.addons["modules-local"]
+    assert shipped.assert_synced("modules-shipped").addons["modules-shipped"] == expected.addons["modules-local"]
     assert list(shipped.phases.values()) == list(expected.phases.values())
     assert shipped.changed == expected.changed
     assert re.search(r"^modules-shipped +Synced +3 ", shipped.output, re.MULTILINE)
     assert '"report"' not in shipped.output
     assert "swordfish" not in shipped.output
-    assert ansible.leftovers() == []
+    assert ansible.list_leftover_files() == []
 
 
 @pytest.mark.long
@@ -111,7 +119,9 @@ def test_shipped_modules_report_a_missing_library(ansible: Ansible, tmp_path: Pa
         "addon_status": {"run": "/nowhere", "state": "queue"},
     }
     modules = sampling.choose(sorted(path.stem for path in (ROOT / "plugins/modules").glob("addon_*.py")), sample=4)
-    tasks = [task(module, SHIPPED, **arguments.get(module, {"run": "/nowhere", "name": "x"})) for module in modules]
+    tasks = [
+        task(module, REMOTE_CONNECTION, **arguments.get(module, {"run": "/nowhere", "name": "x"})) for module in modules
+    ]
 
     errors = messages(ansible.play(tasks, "-e", f"ansible_python_interpreter={python}"))
 
@@ -129,19 +139,24 @@ def test_invalid_options_get_the_same_error_in_process_and_shipped(ansible: Ansi
         ("addon_status", {"run": "/nowhere", "state": "elsewhere"}),
         ("addon_definitions", {"repo": "/nowhere", "workers": "many"}),
     ]
-    tasks = [task(module, connection, **arguments) for module, arguments in calls for connection in ("local", SHIPPED)]
+    tasks = [
+        task(module, connection, **arguments)
+        for module, arguments in calls
+        for connection in ("local", REMOTE_CONNECTION)
+    ]
 
-    errors = messages(ansible.play(tasks))
+    run = ansible.play(tasks)
 
-    assert all(errors)
+    errors = [(result["reason"], result["msg"]) for _, result in run.assert_succeeded().results]
+    assert all(message for _, message in errors)
     assert errors[::2] == errors[1::2]
 
 
 @pytest.mark.case("B66")
 def test_templated_options_of_the_wrong_type_are_rejected_instead_of_converted(ansible: Ansible) -> None:
-    people = "{{ [{'kind': 'User', 'name': 'ann'}, {'kind': 'Group', 'name': 83}] }}"
+    subjects = "{{ [{'kind': 'User', 'name': 'ann'}, {'kind': 'Group', 'name': 83}] }}"
     tasks = [
-        task("addon_bootstrap", state_namespace="{{ 1.10 }}", purge="{{ true }}", viewer_subjects=people),
+        task("addon_bootstrap", state_namespace="{{ 1.10 }}", purge="{{ true }}", viewer_subjects=subjects),
         task("addon_definitions", repo="x", revision=["main"], only="{{ ['a', false] }}", workers="{{ true }}"),
         task("addon_definitions", repo="x", path="{{ {'addons': 1} }}", kustomize_allow="{{ 5 }}"),
         task("addon_definitions", repo="x", workers="{{ 'four' }}"),
@@ -149,8 +164,10 @@ def test_templated_options_of_the_wrong_type_are_rejected_instead_of_converted(a
         task("addon_status", run="/nowhere", state="queue", nonsense=1),
     ]
 
-    *types, not_an_integer, incomplete, unsupported = messages(ansible.play(tasks))
+    run = ansible.play(tasks)
 
+    *types, not_an_integer, incomplete, unsupported = messages(run)
+    assert {result["reason"] for _, result in run.results} == {Code.INVALID_OPTION}
     assert [re.findall(r"(\S+): expected", error) for error in types] == [
         ["state_namespace", "viewer_subjects[1].name"],
         ["revision", "only[1]", "workers"],
@@ -177,7 +194,7 @@ def test_api_key_is_used_and_never_shown(
     run = ansible.play(tasks, "-vvv", keywords={"vars": {"token": token}})
 
     assert [bool(error) for error in messages(run)] == [False, True, True, True]
-    assert "does not accept the credentials" in messages(run)[1]
+    assert run.results[1][1]["reason"] == Code.INVALID_CREDENTIALS
     assert token not in run.output
 
 
@@ -188,21 +205,21 @@ def test_kubeconfig_content_in_place_of_a_path_is_rejected_and_never_shown(
     tasks = [
         task("addon_bootstrap", kubeconfig="{{ content }}"),
         task("addon_bootstrap", kubeconfig="{{ content | to_yaml }}"),
-        task("addon_bootstrap", SHIPPED, kubeconfig="{{ content | to_json }}"),
+        task("addon_bootstrap", REMOTE_CONNECTION, kubeconfig="{{ content | to_json }}"),
         task("addon_bootstrap", kubeconfig="{{ item }}") | {"loop": ["{{ content }}", "{{ content | to_yaml }}"]},
         {"ansible.builtin.include_role": {"name": "rendimiento.addons.addon"}},
     ]
     variables = {"content": kubeconfig, "addon_kubeconfig": kubeconfig}
 
-    run = ansible.play(tasks, "-vvv", keywords={"vars": variables}, kubeconfig=None).failed()
+    run = ansible.play(tasks, "-vvv", keywords={"vars": variables}, kubeconfig=None).assert_failed()
 
-    rejection = "kubeconfig: expected the path of a file"
+    rejection = "kubeconfig: expected a file path"
     assert all(result["msg"].startswith(rejection) for _, result in run.results[:3])
     # The items of a loop are hidden with their results, so the error is printed separately.
     assert f"[ERROR]: {rejection}" in run.output
     assert rejection in run.error
     assert token not in run.output
-    assert ansible.leftovers() == []
+    assert ansible.list_leftover_files() == []
 
 
 @pytest.mark.case("B61")
@@ -229,15 +246,15 @@ def test_vault_encrypted_credentials_are_used_and_never_shown(
         task("addon_bootstrap", host=host, validate_certs=False, api_key="{{ inline }}"),
         task("addon_bootstrap", kubeconfig=encrypt("unreachable", text.replace(host, UNREACHABLE))),
         task("addon_bootstrap", kubeconfig=other_password),
-        task("addon_bootstrap", SHIPPED, kubeconfig=path),
+        task("addon_bootstrap", REMOTE_CONNECTION, kubeconfig=path),
     ]
 
     run = ansible.play(tasks, "-vvv", f"--vault-password-file={directory}/password", keywords={"vars_files": files})
 
     *usable, unreachable, wrong_password, shipped = messages(run)
     assert usable == [""] * 5
-    assert f"{UNREACHABLE} can't be reached" in unreachable
-    assert wrong_password.startswith(f"{other_password}: can't be decrypted")
-    assert shipped.startswith(f"{path}: is encrypted with ansible-vault")
+    assert f"cannot reach {UNREACHABLE}" in unreachable
+    assert wrong_password.startswith(f"{other_password}: cannot decrypt the file")
+    assert shipped.startswith(f"{path}: the file is encrypted with ansible-vault")
     assert token not in run.output
-    assert ansible.leftovers() == []
+    assert ansible.list_leftover_files() == []

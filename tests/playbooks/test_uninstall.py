@@ -20,18 +20,18 @@ def test_mark_uninstall_previews_in_check_mode_and_otherwise_only_annotates(
     repository.addon("uninstall-playbook-other", config_map("app"))
     mark = audit.mark()
 
-    preview = ansible.run("mark_uninstall", "--check", name=name, plan_file=plan_file).succeeded()
+    preview = ansible.run("mark_uninstall", "--check", name=name, plan_file=plan_file).assert_succeeded()
 
     assert list(preview.addons) == [name]
-    assert f"goes: ConfigMap {name}/app" in preview.output
-    assert f"stays: Namespace {name} (protected kind" in preview.output
+    assert f"delete: ConfigMap {name}/app" in preview.output
+    assert f"keep: Namespace {name} (protected kind" in preview.output
     assert not audit.since(mark).writes
 
-    marked = ansible.run("mark_uninstall", name=name).succeeded()
+    request = ansible.run("mark_uninstall", name=name).assert_succeeded()
 
-    assert marked.changed == 1
-    assert [each.on_record for each in audit.since(mark).writes] == [True]
+    assert request.changed == 1
+    assert [write.is_for_addon_resource for write in audit.since(mark).writes] == [True]
     assert kube.addon(name)["metadata"]["annotations"]["rendimiento.ai/uninstall"] == repository.undefine(name)
 
-    assert engine.sync(only=[name], expect_plan=plan_file)[name].outcome.dropped
+    assert engine.sync(only=[name], expect_plan=plan_file)[name].result.resource_deleted
     assert not is_running(kube, name)

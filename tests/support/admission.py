@@ -12,16 +12,16 @@ from typing import Any
 
 from cryptography import x509
 
-from tests.support.certificates import self_signed
-from tests.support.loopback import Exchange, Loopback
+from tests.support.certificates import generate_self_signed
+from tests.support.loopback import Exchange, LoopbackServer
 
 
-class AdmissionWebhook(Loopback):
+class AdmissionWebhook(LoopbackServer):
     """Serves admission reviews until the `with` block ends.
 
     Args:
-        folder: Receives the certificate and its key.
-        failures: The number of dry runs, and separately of other requests, that fail before the first answer.
+        directory: Receives the certificate and its key.
+        failures: The number of dry runs, and separately of other requests, that fail before the first success.
         denial: The reason for denying each request. If it is empty, each request is allowed.
 
     Attributes:
@@ -29,18 +29,18 @@ class AdmissionWebhook(Loopback):
         client_config: The `clientConfig` for a webhook configuration.
     """
 
-    def __init__(self, folder: Path, failures: int, denial: str = "") -> None:
+    def __init__(self, directory: Path, failures: int, denial: str = "") -> None:
         self.calls: Counter[bool] = Counter()
         self._failures = failures
         self._denial = denial
-        certificate, key = certificate_of_loopback(folder)
+        certificate, key = write_loopback_certificate(directory)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(certificate, key)
         super().__init__(self._review, tls)
         self.client_config = {"url": f"{self.url}/", "caBundle": base64.b64encode(certificate.read_bytes()).decode()}
 
     def _review(self, exchange: Exchange) -> None:
-        review = json.loads(exchange.content())
+        review = json.loads(exchange.read_body())
         dry_run = bool(review["request"].get("dryRun"))
         self.calls[dry_run] += 1
         response: dict[str, Any] = {"uid": review["request"]["uid"], "allowed": not self._denial}
@@ -50,9 +50,9 @@ class AdmissionWebhook(Loopback):
         exchange.reply(503 if self.calls[dry_run] <= self._failures else 200, content, "application/json")
 
 
-def certificate_of_loopback(folder: Path) -> tuple[Path, Path]:
+def write_loopback_certificate(directory: Path) -> tuple[Path, Path]:
     """Write a self-signed certificate for 127.0.0.1 and its key, and return both paths."""
-    files = folder / "loopback.crt", folder / "loopback.key"
-    for file, text in zip(files, self_signed(x509.IPAddress(ipaddress.ip_address("127.0.0.1"))), strict=True):
+    files = directory / "loopback.crt", directory / "loopback.key"
+    for file, text in zip(files, generate_self_signed(x509.IPAddress(ipaddress.ip_address("127.0.0.1"))), strict=True):
         file.write_text(text)
     return files

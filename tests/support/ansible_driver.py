@@ -22,10 +22,10 @@ from tests.support.summary import Step, Summary
 ROOT = Path(__file__).resolve().parents[2]
 PLUGINS = Path(__file__).parent / "ansible_plugins"
 
-SHIPPED = "shipped"
+REMOTE_CONNECTION = "shipped"
 """A connection to this machine that is not `local`, so that Ansible ships the module as it does to a remote host."""
 
-_VARIABLES = "variables-"
+_VARIABLES_PREFIX = "variables-"
 
 
 @dataclass(kw_only=True)
@@ -38,7 +38,7 @@ class PlaybookRun(Summary):
     @property
     def stats(self) -> dict[str, int]:
         """The play recap of localhost: ok, changed, failed, rescued and so on."""
-        return _recap(self.output)
+        return _parse_recap(self.output)
 
 
 class Ansible:
@@ -57,21 +57,21 @@ class Ansible:
         playbook: str | Path,
         *arguments: str,
         environment: Mapping[str, str] | None = None,
-        seconds: float = 300,
+        timeout: float = 300,
         **variables: Any,
     ) -> PlaybookRun:
-        """Commit pending changes and run a playbook to its end.
+        """Commit pending changes and run a playbook until it exits.
 
         Args:
             playbook: The short name of one of the collection's playbooks, or the path of a file.
             arguments: Command-line arguments such as `--check`.
             environment: Additional environment variables.
-            seconds: The time limit.
+            timeout: The time limit in seconds.
             variables: Role variables without the `addon_` prefix. None removes a variable.
         """
         process, output = self.start(playbook, *arguments, environment=environment, **variables)
         try:
-            returncode = process.wait(seconds)
+            returncode = process.wait(timeout)
         finally:
             process.kill()
         text = (output / "output.txt").read_text(errors="replace")
@@ -81,14 +81,14 @@ class Ansible:
                 shutil.copyfile(value, output / name)
         summary, calls = output / "summary.json", output / "steps.jsonl"
         lines = calls.read_text().splitlines() if calls.exists() else []
-        results = [(Step.of(call["action"], call["args"]), call["result"]) for call in map(json.loads, lines)]
+        results = [(Step.from_call(call["action"], call["args"]), call["result"]) for call in map(json.loads, lines)]
         errors = re.findall(r"^\[ERROR\]: Task failed: (.*(?:\n(?!Origin|\n|TASK).+)*)", text, re.MULTILINE)
         return PlaybookRun(
             returncode=returncode,
             output=text,
             summary=json.loads(summary.read_text()) if summary.exists() else {},
             error=(errors or [f"exit code {returncode}"])[-1] if returncode else "",
-            changed=_recap(text).get("changed", 0),
+            changed=_parse_recap(text).get("changed", 0),
             steps=[step for step, _ in results],
             results=results,
         )
@@ -96,7 +96,7 @@ class Ansible:
     def play(
         self, tasks: Sequence[Mapping[str, Any]], *arguments: str, keywords: Mapping[str, Any] | None = None, **run: Any
     ) -> PlaybookRun:
-        """Run tasks on localhost. `keywords` are other parts of the play, such as `vars`; the rest is as for `run`."""
+        """Run tasks on localhost, as `run` does. `keywords` are other play keywords, such as `vars`."""
         play = {"hosts": "localhost", "gather_facts": False, "tasks": list(tasks), **(keywords or {})}
         file = self.directory / "play.yml"
         file.write_text(yaml.safe_dump([play], sort_keys=False))
@@ -112,7 +112,7 @@ class Ansible:
         output.mkdir()
         values = self.engine.using(**{"summary_file": output / "summary.json", **variables}).variables
         # Ansible prints its command line, so a secret in a variable must not be on it.
-        file = self.directory / "temporary" / f"{_VARIABLES}{number}.json"
+        file = self.directory / "temporary" / f"{_VARIABLES_PREFIX}{number}.json"
         file.write_text(json.dumps({f"addon_{name}": value for name, value in values.items()}))
         name = str(playbook) if isinstance(playbook, Path) else f"rendimiento.addons.{playbook}"
         with (output / "output.txt").open("wb") as log:
@@ -141,12 +141,12 @@ class Ansible:
             "XDG_RUNTIME_DIR": str(self.directory / "runtime"),
         }
 
-    def leftovers(self) -> list[Path]:
+    def list_leftover_files(self) -> list[Path]:
         """Return the run directories and temporary files that the collection failed to remove."""
-        found = [*(self.directory / "runtime").iterdir(), *(self.directory / "temporary").iterdir()]
-        return [path for path in found if not path.name.startswith((_VARIABLES, "ansible-"))]
+        paths = [*(self.directory / "runtime").iterdir(), *(self.directory / "temporary").iterdir()]
+        return [path for path in paths if not path.name.startswith((_VARIABLES_PREFIX, "ansible-"))]
 
 
-def _recap(output: str) -> dict[str, int]:
+def _parse_recap(output: str) -> dict[str, int]:
     line = "".join(re.findall(r"^localhost\s+: (ok=\d+.*)$", output, re.MULTILINE))
     return {name: int(number) for name, number in re.findall(r"(\w+)=(\d+)", line)}

@@ -11,10 +11,9 @@ from typing import Any
 
 from tests.support.kube import Kube, wait_until
 
-_WRITING = frozenset({"create", "update", "patch", "delete", "deletecollection"})
+_WRITE_VERBS = frozenset({"create", "update", "patch", "delete", "deletecollection"})
 # Reviews use POST but store nothing.
-_QUESTIONS = frozenset({"authorization.k8s.io", "authentication.k8s.io"})
-_RECORDS, _LOCKS = "addons", "leases"
+_REVIEW_GROUPS = frozenset({"authorization.k8s.io", "authentication.k8s.io"})
 
 
 @dataclass(frozen=True)
@@ -60,31 +59,31 @@ class Request:
         return "dryRun=All" in self.entry["requestURI"]
 
     @property
-    def writes(self) -> bool:
+    def is_write(self) -> bool:
         """True if the request could change something, even if it was rejected."""
-        return self.verb in _WRITING and not self.dry_run and self._object.get("apiGroup", "") not in _QUESTIONS
+        return self.verb in _WRITE_VERBS and not self.dry_run and self._object.get("apiGroup", "") not in _REVIEW_GROUPS
 
     @property
-    def asks_to_write(self) -> bool:
-        """True for any writing verb, including dry runs and reviews."""
-        return self.verb in _WRITING
+    def has_write_verb(self) -> bool:
+        """True for any write verb, including dry runs and reviews."""
+        return self.verb in _WRITE_VERBS
 
     @property
-    def on_record(self) -> bool:
-        return self.resource == _RECORDS and self._object.get("apiGroup") == "rendimiento.ai"
+    def is_for_addon_resource(self) -> bool:
+        return self.resource == "addons" and self._object.get("apiGroup") == "rendimiento.ai"
 
     @property
-    def on_lock(self) -> bool:
-        return self.resource == _LOCKS and self.name.startswith("addon-")
+    def is_for_lock(self) -> bool:
+        return self.resource == "leases" and self.name.startswith("addon-")
 
     @cached_property
     def _object(self) -> dict[str, Any]:
-        found: dict[str, Any] = self.entry.get("objectRef") or {}
-        return found
+        reference: dict[str, Any] = self.entry.get("objectRef") or {}
+        return reference
 
     def __str__(self) -> str:
-        place = "/".join(filter(None, (self.namespace, self.name, self.subresource)))
-        return f"{self.verb} {self.resource} {place} as {self.user} ({self.code})"
+        target = "/".join(filter(None, (self.namespace, self.name, self.subresource)))
+        return f"{self.verb} {self.resource} {target} as {self.user} ({self.code})"
 
 
 class Requests(list[Request]):
@@ -92,32 +91,32 @@ class Requests(list[Request]):
 
     @property
     def writes(self) -> Requests:
-        """Without reads and dry runs."""
-        return Requests(request for request in self if request.writes)
+        """The requests other than reads and dry runs."""
+        return Requests(request for request in self if request.is_write)
 
     @property
-    def with_writing_verbs(self) -> Requests:
-        """Including dry runs and reviews."""
-        return Requests(request for request in self if request.asks_to_write)
+    def with_write_verbs(self) -> Requests:
+        """The writes, dry runs and reviews."""
+        return Requests(request for request in self if request.has_write_verb)
 
     @property
     def on_objects(self) -> Requests:
-        """Without requests for Addon resources, locks and the state namespace."""
-        return self.on_objects_but("rendimiento-system")
+        """The requests other than those for Addon resources, locks and the state namespace."""
+        return self.on_objects_outside("rendimiento-system")
 
-    def on_objects_but(self, state_namespace: str) -> Requests:
-        """Like `on_objects`, for another state namespace."""
+    def on_objects_outside(self, state_namespace: str) -> Requests:
+        """Return `on_objects` for another state namespace."""
         return Requests(
             request
             for request in self
-            if not (request.on_record or request.on_lock or request.namespace == state_namespace)
+            if not (request.is_for_addon_resource or request.is_for_lock or request.namespace == state_namespace)
         )
 
     @property
-    def on_records(self) -> Requests:
-        return Requests(request for request in self if request.on_record)
+    def on_addon_resources(self) -> Requests:
+        return Requests(request for request in self if request.is_for_addon_resource)
 
-    def of(self, resource: str, name: str) -> Requests:
+    def for_object(self, resource: str, name: str) -> Requests:
         return Requests(request for request in self if (request.resource, request.name) == (resource, name))
 
     def users(self) -> set[str]:
@@ -128,7 +127,7 @@ class Requests(list[Request]):
 
 
 class Audit:
-    """Reads the audit log between two moments of a test."""
+    """Reads the audit log between two positions."""
 
     def __init__(self, log: Path, kube: Kube) -> None:
         self._log = log

@@ -12,12 +12,12 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 
-def self_signed(server: x509.GeneralName) -> tuple[str, str]:
+def generate_self_signed(server: x509.GeneralName) -> tuple[str, str]:
     """Return a PEM certificate and key for this server name or address."""
     key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "made for tests")])
+    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "test")])
     now = datetime.datetime.now(datetime.UTC)
-    made = (
+    certificate = (
         x509.CertificateBuilder()
         .subject_name(name)
         .issuer_name(name)
@@ -30,11 +30,11 @@ def self_signed(server: x509.GeneralName) -> tuple[str, str]:
         .sign(key, hashes.SHA256())
     )
     encoding = serialization.Encoding.PEM
-    secret = key.private_bytes(encoding, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    return made.public_bytes(encoding).decode(), secret.decode()
+    private_key = key.private_bytes(encoding, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    return certificate.public_bytes(encoding).decode(), private_key.decode()
 
 
-def server_tls(certificate: tuple[str, str], file: Path) -> ssl.SSLContext:
+def create_server_tls_context(certificate: tuple[str, str], file: Path) -> ssl.SSLContext:
     """Return a server TLS context. Write the certificate and key to a file that clients can use as their CA."""
     file.write_text("".join(certificate))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

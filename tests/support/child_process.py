@@ -22,7 +22,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client 
 from tests.support.engine import Engine
 from tests.support.summary import Summary
 
-SECONDS_AT_MOST = 300
+RUN_TIMEOUT_SECONDS = 300
 
 # The test process runs threads, so forking it is not safe.
 _processes = multiprocessing.get_context("forkserver")
@@ -44,12 +44,12 @@ class ChildRun(Summary):
     """The result of a run in a child process.
 
     Attributes:
-        problems: The errors of the add-ons, or the error of the run if it did not reach them.
+        errors: The errors of the add-ons, or the error of the run if it did not reach them.
         writes: The number of write requests.
         peak_megabytes: The maximum resident memory.
     """
 
-    problems: list[str]
+    errors: list[str]
     writes: int
     peak_megabytes: float
 
@@ -67,7 +67,7 @@ def sync_in_child(engine: Engine, **options: Any) -> ChildRun:
 
 
 def sync_until_killed(engine: Engine, point: KillPoint | None, **options: Any) -> ChildRun | None:
-    """Like `sync_in_child`. Return None if the run reached the kill point."""
+    """Run a sync in a child process. Return None if the run reached the kill point."""
     engine.repository.commit_changes()
     receiver, sender = _processes.Pipe(duplex=False)
     child = _processes.Process(target=_sync, args=(sender, replace(engine, audit=None), point, options))
@@ -76,7 +76,7 @@ def sync_until_killed(engine: Engine, point: KillPoint | None, **options: Any) -
         child.start()
     sender.close()
     with receiver:
-        assert receiver.poll(SECONDS_AT_MOST), "the run did not finish"
+        assert receiver.poll(RUN_TIMEOUT_SECONDS), "the run did not finish"
         try:
             run: ChildRun | None = receiver.recv()
         except EOFError:
@@ -100,11 +100,11 @@ def _sync(sender: Connection, engine: Engine, point: KillPoint | None, options: 
     os.environ["XDG_RUNTIME_DIR"] = str(runtime_directory(engine))
     numbers, send = count(1), Client._exchange
 
-    def send_or_die(client: Client, method: str, url: str, *others: Any, **keywords: Any) -> Any:
+    def send_or_die(client: Client, method: str, url: str, *arguments: Any, **keywords: Any) -> Any:
         number = next(numbers) if method != "GET" and "dryRun" not in url else None
         if number and point == KillPoint(number, after=False):
             os.kill(os.getpid(), signal.SIGKILL)
-        response = send(client, method, url, *others, **keywords)
+        response = send(client, method, url, *arguments, **keywords)
         if number and point == KillPoint(number, after=True):
             os.kill(os.getpid(), signal.SIGKILL)
         return response
@@ -118,7 +118,7 @@ def _sync(sender: Connection, engine: Engine, point: KillPoint | None, options: 
             error=run.error,
             changed=run.changed,
             steps=run.steps,
-            problems=run.problems,
+            errors=run.errors,
             writes=next(numbers) - 1,
             peak_megabytes=resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024,
         )

@@ -8,18 +8,18 @@ from types import FrameType
 from typing import Any
 
 
-def calls_of(work: Callable[[], Any]) -> int:
+def count_calls(function: Callable[[], Any]) -> int:
     """Count Python calls, built-in calls and generator steps."""
     count = 0
 
-    def note(_frame: FrameType, event: str, _argument: Any) -> None:
+    def on_event(_frame: FrameType, event: str, _argument: Any) -> None:
         nonlocal count
         count += event in ("call", "c_call")
 
-    before = sys.getprofile()
-    sys.setprofile(note)
+    previous = sys.getprofile()
+    sys.setprofile(on_event)
     try:
-        work()
+        function()
     finally:
-        sys.setprofile(before)
+        sys.setprofile(previous)
     return count

@@ -7,21 +7,21 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
 
-_SECONDS = 60
+_TIMEOUT_SECONDS = 60
 """Much longer than any terminating case takes, even on a loaded machine."""
 
 
 @contextmanager
-def that_ends() -> Iterator[None]:
-    """Raise ``TimeoutError`` if the block does not finish in time."""
+def assert_terminates() -> Iterator[None]:
+    """Raise `TimeoutError` if the block does not finish in time."""
 
     def stop(number: int, frame: FrameType | None) -> None:
-        raise TimeoutError(f"the code did not finish within {_SECONDS} seconds")
+        raise TimeoutError(f"the code did not finish within {_TIMEOUT_SECONDS} seconds")
 
-    before = signal.signal(signal.SIGALRM, stop)
-    signal.alarm(_SECONDS)
+    previous = signal.signal(signal.SIGALRM, stop)
+    signal.alarm(_TIMEOUT_SECONDS)
     try:
         yield
     finally:
         signal.alarm(0)
-        signal.signal(signal.SIGALRM, before)
+        signal.signal(signal.SIGALRM, previous)

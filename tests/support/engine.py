@@ -21,12 +21,17 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Bundle
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Plan, PlanItem
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import Outcome
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import AddonResult
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import Timeouts
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.model import ownership_lines
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run import context as session
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import RunDirectory
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.model import format_ownership_changes
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run import context
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import (
+    REMOVED,
+    Intent,
+    RunDirectory,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
     addon_apply,
     addon_definitions,
@@ -36,12 +41,16 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points im
     addon_render,
     addon_status,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import Invocation, failed
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.options import refuse_wrong_types
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import (
+    Invocation,
+    build_failure_result,
+    call_entry_point,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.options import validate_argument_types
 from tests.support.audit import Audit, Requests
 from tests.support.gitops import Repository
 from tests.support.summary import Step, Summary
-from tests.support.timeouts import FAST
+from tests.support.timeouts import FAST_TIMEOUTS
 
 Result = dict[str, Any]
 """A module's result, as `register` would store it."""
@@ -49,14 +58,14 @@ Result = dict[str, Any]
 _SUMMARY_VARIABLES = ("fail_on", "preview_file", "preview_size", "plan_file", "keep_run")
 
 
-class Abandon(Exception):  # noqa: N818
+class AbortSync(Exception):  # noqa: N818
     """Raise this from `on_step` to stop an add-on's sync before that step. The run only releases its lock."""
 
 
 def stop_after_apply(step: Step) -> None:
     """Pass this as `on_step` to stop each sync as if it were killed after applying its objects."""
     if step.module == "prune":
-        raise Abandon
+        raise AbortSync
 
 
 @dataclass(frozen=True)
@@ -65,27 +74,35 @@ class AddonRun:
 
     Attributes:
         bundle: The rendered objects, or None if rendering failed.
-        first_plan: The plan made before any lock was taken, or None if planning failed.
+        first_plan: The plan built before any lock was taken, or None if planning failed.
         final_plan: The last plan. It differs from the first if the add-on was planned again under its lock.
-        failure: The error that ended the add-on's sync, or empty.
+        result: The add-on's result at the end of the run.
+        error: The error that ended the add-on's sync, or empty.
     """
 
     name: str
     bundle: Bundle | None
     first_plan: Plan | None
     final_plan: Plan | None
-    outcome: Outcome
-    failure: str
+    result: AddonResult
+    error: str
 
     @property
     def plan(self) -> Plan:
         """The first plan, which must exist."""
-        assert self.first_plan is not None, self.outcome.error
+        assert self.first_plan is not None, self.result.error
         return self.first_plan
 
     @property
-    def gate(self) -> tuple[str, str]:
-        return self.plan.gate, self.plan.gate_reason
+    def gate(self) -> tuple[str, Code | None]:
+        """The gate that stops the first plan and its reason code, or `("", None)`."""
+        gate = self.plan.gate
+        return gate.name, gate.reason.code if gate.reason else None
+
+    @property
+    def gate_message(self) -> str:
+        """The message of the gate that stops the first plan, or an empty string."""
+        return str(self.plan.gate.reason or "")
 
     @property
     def actions(self) -> dict[str, str]:
@@ -93,24 +110,30 @@ class AddonRun:
         return {str(item.key): item.action for item in self.plan.items}
 
     @property
-    def pruned(self) -> list[str]:
-        return sorted(str(item.key) for item in self.outcome.pruned)
+    def codes(self) -> dict[str, Code]:
+        """The reason code of each object in the first plan that has one, by title."""
+        return {str(item.key): item.code for item in self.plan.items if item.code}
 
     @property
-    def kept(self) -> dict[str, str]:
-        """The reason for each stale object that was not pruned, by title."""
-        return {str(item.key): item.reason for item in self.outcome.kept}
+    def pruned(self) -> list[str]:
+        """The sorted titles of the deleted objects."""
+        return sorted(map(str, self.result.pruned))
+
+    @property
+    def kept(self) -> dict[str, Code]:
+        """The reason code of each stale object that was not pruned, by title."""
+        return {str(item.key): item.reason.code for item in self.result.kept}
 
     def item(self, title: str, *, final: bool = False) -> PlanItem:
         """Return an object's item in the first plan, or in the final one."""
         plan = self.final_plan if final else self.first_plan
-        assert plan is not None, self.outcome.error
-        [found] = [item for item in plan.items if str(item.key) == title]
-        return found
+        assert plan is not None, self.result.error
+        [item] = [item for item in plan.items if str(item.key) == title]
+        return item
 
     def ownership(self, title: str) -> list[str]:
         """Return the lines that the preview prints about an object's field managers."""
-        return ownership_lines(self.item(title), 100)
+        return format_ownership_changes(self.item(title), 100)
 
 
 @dataclass(kw_only=True)
@@ -131,9 +154,9 @@ class Run(Summary):
         return self.read_requests()
 
     @property
-    def problems(self) -> list[str]:
+    def errors(self) -> list[str]:
         """The errors of the add-ons, including failed status writes, or else the error of the run."""
-        texts = [text for run in self.details.values() for text in (run.outcome.error, run.outcome.unrecorded)]
+        texts = [text for run in self.details.values() for text in (run.result.error, run.result.finalize_error)]
         return list(filter(None, texts)) or list(filter(None, [self.error]))
 
     def result(self, module: str, addon: str = "", detail: str = "") -> Result:
@@ -155,12 +178,12 @@ class Engine:
     directory: Path
     variables: Mapping[str, Any]
     audit: Audit | None = None
-    timeouts: Timeouts = FAST
+    timeouts: Timeouts = FAST_TIMEOUTS
 
     def using(self, **variables: Any) -> Engine:
         """Return a copy with other role variables. None removes a variable."""
-        given = {name: str(value) if isinstance(value, Path) else value for name, value in variables.items()}
-        merged = {name: value for name, value in {**self.variables, **given}.items() if value is not None}
+        overrides = {name: str(value) if isinstance(value, Path) else value for name, value in variables.items()}
+        merged = {name: value for name, value in {**self.variables, **overrides}.items() if value is not None}
         return replace(self, variables=merged)
 
     def preview(self, **options: Any) -> Run:
@@ -173,18 +196,18 @@ class Engine:
         check: bool = False,
         diff: bool = False,
         commit: bool = True,
-        meanwhile: Callable[[], object] = lambda: None,
+        after_planning: Callable[[], object] = lambda: None,
         on_step: Callable[[Step], object] = lambda _: None,
         on_progress: Callable[[str], object] = lambda _: None,
         **variables: Any,
     ) -> Run:
-        """Do what the `sync` playbook does. A failed play is returned, not raised.
+        """Run the steps of the `sync` playbook. A failed play is returned, not raised.
 
         Args:
             check: Use check mode.
             diff: Use diff mode.
             commit: First commit the changes made through `self.repository`.
-            meanwhile: Called when everything is planned and no add-on is synced yet.
+            after_planning: Called when everything is planned and no add-on is synced yet.
             on_step: Called before each module call.
             on_progress: Called with each progress line.
             variables: Role variables for this run, without the `addon_` prefix.
@@ -192,12 +215,12 @@ class Engine:
         if commit:
             self.repository.commit_changes()
         role = _Role(self.using(**variables), check, diff, on_step, on_progress)
-        return role.run(lambda opened: role.sync(opened, meanwhile))
+        return role.run(lambda started: role.sync(started, after_planning))
 
     def test(self, *, check: bool = False, **variables: Any) -> Run:
-        """Do what the `tests` playbook does."""
+        """Run the steps of the `tests` playbook."""
         role = _Role(self.using(**variables), check, diff=False)
-        return role.run(role.test, open_in_check_mode=True)
+        return role.run(role.test, start_in_check_mode=True)
 
     def call(self, module: ModuleType, *, check: bool = False, diff: bool = False, **arguments: Any) -> Result:
         """Call one entry point, such as `addon_bootstrap`. Role variables fill in the options that it shares."""
@@ -211,6 +234,10 @@ class Engine:
 
 class _TaskError(Exception):
     """A task failed."""
+
+    def __init__(self, result: Result) -> None:
+        super().__init__(result["msg"])
+        self.reason: str = result["reason"]
 
 
 @dataclass
@@ -234,20 +261,20 @@ class _Role:
         self.output = self.engine.directory / "outputs" / uuid.uuid4().hex
         self.output.mkdir(parents=True)
 
-    # roles/addon/tasks/main.yml, open.yml and tests.yml
+    # roles/addon/tasks/main.yml, start.yml and tests.yml
 
-    def run(self, block: Callable[[Result], None], *, open_in_check_mode: bool = False) -> Run:
+    def run(self, block: Callable[[Result], None], *, start_in_check_mode: bool = False) -> Run:
         variables, audit = dict(self.engine.variables), self.engine.audit
         options = {name: variables.pop(name) for name in _SUMMARY_VARIABLES if name in variables}
         summary_file = Path(variables.pop("summary_file", self.output / "summary.json"))
         start = audit.mark() if audit else 0
         details: dict[str, AddonRun] = {}
-        [opened] = self.task(addon_definitions, [variables], check=self.check or open_in_check_mode)
-        error = opened.get("msg", "")
+        [started] = self.task(addon_definitions, [variables], check=self.check or start_in_check_mode)
+        error = started.get("msg", "")
         if not error:
-            self.path = opened["run"]
+            self.path = started["run"]
             try:
-                block(opened)
+                block(started)
             except _TaskError as failure:
                 error = str(failure)
             finally:
@@ -266,42 +293,42 @@ class _Role:
             read_requests=lambda: _required(audit).between(start, end),
         )
 
-    def sync(self, opened: Result, meanwhile: Callable[[], object]) -> None:
-        self.loop(addon_render, opened["names"])
-        self.loop(addon_diff, opened["names"])
+    def sync(self, started: Result, after_planning: Callable[[], object]) -> None:
+        self.loop(addon_render, started["names"])
+        self.loop(addon_diff, started["names"])
         queue = self.step(addon_status, state="queue")
-        self.first_plans = {name: RunDirectory.open(self.path).plan(name) for name in opened["names"]}
-        meanwhile()
-        for name in [] if self.check else queue["converge"]:
+        self.first_plans = {name: RunDirectory.open(self.path).load_plan(name) for name in started["names"]}
+        after_planning()
+        for name in [] if self.check else queue["reconcile"]:
             try:
-                with suppress(Abandon):
-                    self.converge(name)
+                with suppress(AbortSync):
+                    self.reconcile(name)
             except _TaskError as failure:
                 self.failures[name] = str(failure)
-                self.end(name, "Error", str(failure))
+                self.end(name, "Error", failure.reason, str(failure))
             finally:
                 self.step(addon_status, name=name, state="release")
 
-    def test(self, opened: Result) -> None:
-        self.loop(addon_hooks, opened["names"], event="test")
+    def test(self, started: Result) -> None:
+        self.loop(addon_hooks, started["names"], event="test")
 
-    # roles/addon/tasks/converge.yml
+    # roles/addon/tasks/reconcile.yml
 
-    def converge(self, name: str) -> None:
+    def reconcile(self, name: str) -> None:
         begin = self.step(addon_status, name=name, state="begin")
         if begin["removed"]:
-            self.step(addon_status, name=name, state="drop")
+            self.step(addon_status, name=name, state="remove")
         if begin["uninstall"]:
             self.uninstall(name)
         if begin["suspended"]:
-            self.end(name, "Suspended", begin["reason"])
+            self.end(name, "Suspended", begin["reason"], begin["message"])
         if not begin["active"]:
             return
         self.step(addon_render, name=name)
         plan = self.step(addon_diff, name=name)
         if phase := {"adoption": "Blocked", "review": "Error", "manual-sync": "OutOfSync"}.get(plan["gate"]):
-            self.end(name, phase, plan["gate_reason"])
-        if plan["gate"] not in ("", "refused"):
+            self.end(name, phase, plan["gate_reason"], plan["gate_message"])
+        if plan["gate"] not in ("", "preflight"):
             return
         self.step(addon_apply, name=name, stage="prerequisites")
         if plan["pre_event"]:
@@ -319,24 +346,24 @@ class _Role:
         self.step(addon_render, name=name)
         plan = self.step(addon_diff, name=name)
         if plan["gate"] == "uninstall":
-            self.end(name, "Blocked", plan["gate_reason"])
+            self.end(name, "Blocked", plan["gate_reason"], plan["gate_message"])
             return
         self.step(addon_hooks, name=name, event="pre-delete")
         if plan["pre_event"]:
             self.step(addon_diff, name=name)
         self.step(addon_prune, name=name)
         self.step(addon_hooks, name=name, event="post-delete")
-        self.step(addon_status, name=name, state="drop")
+        self.step(addon_status, name=name, state="remove")
 
-    # What Ansible and the action plugin do
+    # Ansible and the action plugin
 
-    def end(self, name: str, phase: str, message: str = "") -> None:
-        self.step(addon_status, name=name, state="end", phase=phase, message=message)
+    def end(self, name: str, phase: str, reason: str = "", message: str = "") -> None:
+        self.step(addon_status, name=name, state="end", phase=phase, reason=reason, message=message)
 
     def step(self, module: ModuleType, **arguments: Any) -> Result:
         [result] = self.task(module, [{"run": self.path, **arguments}])
         if result.get("failed"):
-            raise _TaskError(result["msg"])
+            raise _TaskError(result)
         return result
 
     def loop(self, module: ModuleType, names: Sequence[str], **arguments: Any) -> None:
@@ -352,20 +379,21 @@ class _Role:
         finally:
             # Ansible forks a new worker for each task, so nothing in memory reaches the next one.
             for arguments in items:
-                session._sessions.pop(arguments.get("run", ""), None)
+                context._open_runs.pop(arguments.get("run", ""), None)
         self.changed += any(result["changed"] for result in results)
         return results
 
     def _call(self, module: Any, arguments: dict[str, Any], invocation: Invocation) -> Result:
-        step = Step.of(module.__name__, arguments)
+        step = Step.from_call(module.__name__, arguments)
         self.on_step(step)
         try:
-            refuse_wrong_types(module.ARGUMENT_SPEC, arguments)
+            validate_argument_types(module.ARGUMENT_SPEC, arguments)
+        except AddonError as error:
+            result = build_failure_result(module, arguments, error)
+        else:
             validated = ArgumentSpecValidator(module.ARGUMENT_SPEC).validate(arguments)
             assert not validated.error_messages, validated.error_messages
-            result: Result = module.call(validated.validated_parameters, invocation).to_ansible()
-        except AddonError as error:
-            result = failed(module, arguments, str(error))
+            result = call_entry_point(module, validated.validated_parameters, invocation)
         self.results.append((step, result))
         self.lines += result.get("report", [])
         self.lines += [f"[WARNING]: {warning}" for warning in result.get("warnings", [])]
@@ -382,13 +410,13 @@ class _Role:
         return {
             name: AddonRun(
                 name,
-                run.bundle(name),
+                run.load_bundle(name),
                 self.first_plans.get(name),
-                run.plan(name),
-                run.outcome(name),
+                run.load_plan(name),
+                run.load_result(name),
                 self.failures.get(name, ""),
             )
-            for name in [*run.info.planned, *run.info.protected, *run.info.removed]
+            for name in run.info.select(Intent.SYNC, Intent.REJECT, *REMOVED)
         }
 
     def save_output(self) -> str:

@@ -1,4 +1,4 @@
-"""A proxy between client and API server that fails as networks, load balancers and busy servers do.
+"""A proxy that injects network, load balancer and API server faults.
 
 It terminates TLS with its own CA, so clients need its kubeconfig. A client certificate cannot pass through it, so it
 forwards requests as the user of the kubeconfig that it was created with.
@@ -28,7 +28,7 @@ from urllib.parse import urlsplit
 
 import yaml
 
-from tests.support.admission import certificate_of_loopback
+from tests.support.admission import write_loopback_certificate
 
 Fault = Literal[
     "none",
@@ -47,143 +47,144 @@ Fault = Literal[
 ]
 FAULTS: tuple[Fault, ...] = tuple(fault for fault in get_args(Fault) if fault != "none")
 
-_SECONDS_AWAY = 0.3
-_SECONDS_OF_DELAY = 0.3
-_SECONDS_OF_A_HALT = 60.0
-_PIECES = 4
-_REFUSALS: dict[str, tuple[int, str, str, dict[str, str]]] = {
+_OUTAGE_SECONDS = 0.3
+_DELAY_SECONDS = 0.3
+_MAX_PAUSE_SECONDS = 60.0
+_CHUNKS = 4
+_ERROR_RESPONSES: dict[str, tuple[int, str, str, dict[str, str]]] = {
     "429": (429, "TooManyRequests", "too many requests, please try again later", {"Retry-After": "1"}),
     "500": (500, "InternalError", "Internal error occurred: something broke", {}),
     "503": (503, "ServiceUnavailable", "the server is currently unable to handle the request", {}),
     "503 later": (503, "ServiceUnavailable", "apiserver is shutting down", {"Retry-After": "1"}),
     "504 after": (504, "Timeout", "request did not complete within the allotted timeout", {}),
 }
-_NOT_PASSED_ON = {"connection", "transfer-encoding", "content-length", "host", "authorization", "keep-alive"}
+_UNFORWARDED_HEADERS = {"connection", "transfer-encoding", "content-length", "host", "authorization", "keep-alive"}
 
 
 @dataclass(frozen=True)
-class Asked:
-    """A request, for deciding on its fault. `number` counts from 1."""
+class ProxiedRequest:
+    """The input of a fault policy. `number` counts from 1."""
 
     number: int
     method: str
     path: str
 
     @property
-    def writes(self) -> bool:
+    def is_write(self) -> bool:
         return self.method != "GET" and "dryRun" not in self.path
 
     @property
-    def watches(self) -> bool:
+    def is_watch(self) -> bool:
         return "watch=true" in self.path or "watch=1" in self.path
 
 
-Plan = Callable[[Asked], Fault]
+FaultPolicy = Callable[[ProxiedRequest], Fault]
 
 
-def no_faults(_asked: Asked) -> Fault:
+def no_faults(_request: ProxiedRequest) -> Fault:
     return "none"
 
 
 class RandomFaults:
-    """The same faults for the same seed and the same order of requests.
+    """A random policy that is reproducible for the same seed and order of requests.
 
-    :param share: the fraction of requests that fail.
-    :param hopeless: a fault that every write gets from the middle of the run on.
+    Attributes:
+        permanent_fault: The fault for all requests other than GET after a random number of writes.
     """
 
-    def __init__(self, seed: int, share: float, hopeless: Fault = "none") -> None:
+    def __init__(self, seed: int, failure_rate: float, permanent_fault: Fault = "none") -> None:
         self._random = random.Random(seed)
-        self._share = share
-        self.hopeless = hopeless
+        self._failure_rate = failure_rate
+        self.permanent_fault = permanent_fault
         self._writes_left = self._random.randint(3, 25)
-        self._mutex = threading.Lock()
+        self._lock = threading.Lock()
 
-    def __call__(self, asked: Asked) -> Fault:
-        with self._mutex:
-            self._writes_left -= asked.writes
-            if self.hopeless != "none" and self._writes_left <= 0 and asked.method != "GET":
-                return self.hopeless
-            if asked.watches:
+    def __call__(self, request: ProxiedRequest) -> Fault:
+        with self._lock:
+            self._writes_left -= request.is_write
+            if self.permanent_fault != "none" and self._writes_left <= 0 and request.method != "GET":
+                return self.permanent_fault
+            if request.is_watch:
                 return self._random.choice(("none", "cut off", "cut off", "refuse", "reset before", "429", "503"))
-            return self._random.choice(FAULTS) if self._random.random() < self._share else "none"
+            return self._random.choice(FAULTS) if self._random.random() < self._failure_rate else "none"
 
 
-class AnswersLost:
-    """Forwards every write and loses its response. A retry succeeds."""
+class DropWriteResponses:
+    """A policy that forwards every write and drops its response. A retry succeeds."""
 
     def __init__(self, fault: Fault) -> None:
         self._fault = fault
         self._written: Counter[tuple[str, str]] = Counter()
-        self._mutex = threading.Lock()
+        self._lock = threading.Lock()
 
-    def __call__(self, asked: Asked) -> Fault:
-        if not asked.writes:
+    def __call__(self, request: ProxiedRequest) -> Fault:
+        if not request.is_write:
             return "none"
-        with self._mutex:
-            self._written[asked.method, asked.path] += 1
-            return self._fault if self._written[asked.method, asked.path] % 2 else "none"
+        with self._lock:
+            self._written[request.method, request.path] += 1
+            return self._fault if self._written[request.method, request.path] % 2 else "none"
 
 
-class Milestone:
-    """Injects no faults, and sets `reached` after the given number of writes."""
+class SignalAfterWrites:
+    """A policy that injects no faults and sets `reached` after the given number of writes."""
 
     def __init__(self, writes: int) -> None:
         self.reached = threading.Event()
-        self._left = writes
-        self._mutex = threading.Lock()
+        self._writes_left = writes
+        self._lock = threading.Lock()
 
-    def __call__(self, asked: Asked) -> Fault:
-        with self._mutex:
-            self._left -= asked.writes
-            if self._left <= 0:
+    def __call__(self, request: ProxiedRequest) -> Fault:
+        with self._lock:
+            self._writes_left -= request.is_write
+            if self._writes_left <= 0:
                 self.reached.set()
         return "none"
 
 
-class Halt(Milestone):
-    """A milestone at which requests wait until `resume` is set."""
+class PauseAfterWrites(SignalAfterWrites):
+    """A policy that holds all requests after the given number of writes until `resume` is set."""
 
     def __init__(self, writes: int) -> None:
         super().__init__(writes)
         self.resume = threading.Event()
 
-    def __call__(self, asked: Asked) -> Fault:
-        super().__call__(asked)
+    def __call__(self, request: ProxiedRequest) -> Fault:
+        super().__call__(request)
         if self.reached.is_set():
-            self.resume.wait(_SECONDS_OF_A_HALT)
+            self.resume.wait(_MAX_PAUSE_SECONDS)
         return "none"
 
 
 class FaultProxy:
-    """Forwards while the ``with`` block runs.
+    """A proxy that runs during a `with` block. The upstream kubeconfig must embed a client certificate.
 
-    :param kubeconfig: of the user as whom it forwards, with an embedded client certificate.
-    :ivar plan: what happens to each request; may be replaced at any time.
-    :ivar happened: how often each fault did. :ivar cut_watches: how many watches were cut off in an event.
-    :ivar unreachable: how many requests could not be passed on, or got no answer.
-    :ivar kubeconfig: how it is reached.
+    Attributes:
+        policy: Chooses the fault for each request. It may be replaced at any time.
+        fault_counts: The number of times that each fault was injected.
+        truncated_watches: The number of watches that were closed in the middle of an event.
+        upstream_failures: The number of requests to which the API server did not respond.
+        kubeconfig: The kubeconfig for clients of the proxy.
     """
 
-    def __init__(self, kubeconfig: Path, folder: Path, plan: Plan = no_faults) -> None:
-        self.plan = plan
-        self.happened: Counter[str] = Counter()
-        self.cut_watches = 0
-        self.unreachable = 0
-        self._asked = 0
-        self._mutex = threading.Lock()
-        self._ended = threading.Event()
-        self._away_until = 0.0
+    def __init__(self, kubeconfig: Path, directory: Path, policy: FaultPolicy = no_faults) -> None:
+        self.policy = policy
+        self.fault_counts: Counter[str] = Counter()
+        self.truncated_watches = 0
+        self.upstream_failures = 0
+        self._request_count = 0
+        self._lock = threading.Lock()
+        self._stopped = threading.Event()
+        self._outage_end = 0.0
         self._open: set[socket.socket] = set()
         content = yaml.safe_load(kubeconfig.read_text())
         self._upstream = urlsplit(content["clusters"][0]["cluster"]["server"])
-        self._upstream_tls = _client_context(content, folder)
-        certificate, key = certificate_of_loopback(folder)
+        self._upstream_tls = _client_context(content, directory)
+        certificate, key = write_loopback_certificate(directory)
         self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self._tls.load_cert_chain(certificate, key)
         self._listener: socket.socket | None = socket.create_server(("127.0.0.1", 0))
         self.port: int = self._listener.getsockname()[1]
-        self.kubeconfig = folder / "proxied.kubeconfig"
+        self.kubeconfig = directory / "proxied.kubeconfig"
         _write_kubeconfig(self.kubeconfig, f"https://127.0.0.1:{self.port}", certificate)
         self._thread = threading.Thread(target=self._accept, daemon=True)
 
@@ -192,37 +193,37 @@ class FaultProxy:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._ended.set()
+        self._stopped.set()
         self._thread.join()
-        self._hang_up()
+        self._close_connections()
 
-    def away(self, seconds: float) -> None:
-        """Refuse connections for that long, and break those that there are."""
-        self._away_until = time.monotonic() + seconds
-        self._hang_up()
+    def simulate_outage(self, seconds: float) -> None:
+        """Close all connections, and reject new ones for this time."""
+        self._outage_end = time.monotonic() + seconds
+        self._close_connections()
 
-    def upstream(self) -> http.client.HTTPSConnection:
+    def connect_upstream(self) -> http.client.HTTPSConnection:
         assert self._upstream.hostname
         return http.client.HTTPSConnection(
             self._upstream.hostname, self._upstream.port, context=self._upstream_tls, timeout=70
         )
 
-    def fault_of(self, method: str, path: str) -> Fault:
-        with self._mutex:
-            self._asked += 1
-            asked = Asked(self._asked, method, path)
-        fault = self.plan(asked)
-        with self._mutex:
-            self.happened[fault] += 1
+    def choose_fault(self, method: str, path: str) -> Fault:
+        with self._lock:
+            self._request_count += 1
+            request = ProxiedRequest(self._request_count, method, path)
+        fault = self.policy(request)
+        with self._lock:
+            self.fault_counts[fault] += 1
         return fault
 
     def _accept(self) -> None:
-        while not self._ended.is_set():
-            if time.monotonic() < self._away_until:
+        while not self._stopped.is_set():
+            if time.monotonic() < self._outage_end:
                 if self._listener:
                     self._listener.close()
                     self._listener = None
-                self._ended.wait(0.02)
+                self._stopped.wait(0.02)
                 continue
             if self._listener is None:
                 self._listener = socket.create_server(("127.0.0.1", self.port))
@@ -238,21 +239,21 @@ class FaultProxy:
         with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
             connection.settimeout(70)
             secured = self._tls.wrap_socket(connection, server_side=True)
-            with self._mutex:
+            with self._lock:
                 self._open.add(secured)
             try:
                 _Exchange(secured, address, self)
             finally:
-                with self._mutex:
+                with self._lock:
                     self._open.discard(secured)
                 secured.close()
 
-    def _hang_up(self) -> None:
-        with self._mutex:
+    def _close_connections(self) -> None:
+        with self._lock:
             connections = list(self._open)
-        for each in connections:
+        for connection in connections:
             with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
+                connection.shutdown(socket.SHUT_RDWR)
 
 
 class _Exchange(BaseHTTPRequestHandler):
@@ -274,24 +275,24 @@ class _Exchange(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         content = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        fault = self._proxy.fault_of(self.command, self.path)
+        fault = self._proxy.choose_fault(self.command, self.path)
         match fault:
             case "refuse":
-                self._proxy.away(_SECONDS_AWAY)
+                self._proxy.simulate_outage(_OUTAGE_SECONDS)
                 self._reset()
                 return
             case "reset before":
                 self._reset()
                 return
             case "429" | "500" | "503" | "503 later":
-                self._refuse(fault)
+                self._reply_with_error(fault)
                 return
             case "delay":
-                time.sleep(_SECONDS_OF_DELAY)
+                time.sleep(_DELAY_SECONDS)
         try:
             response = self._forward(content)
         except (OSError, http.client.HTTPException):
-            self._proxy.unreachable += 1
+            self._proxy.upstream_failures += 1
             self._reset()
             return
         if fault == "reset after":
@@ -299,7 +300,7 @@ class _Exchange(BaseHTTPRequestHandler):
             self._reset()
         elif fault == "504 after":
             response.read()
-            self._refuse(fault)
+            self._reply_with_error(fault)
         elif response.chunked and "watch" in self.path:
             self._stream(response, cut=fault == "cut off")
         else:
@@ -312,8 +313,8 @@ class _Exchange(BaseHTTPRequestHandler):
 
     def _forward(self, content: bytes) -> http.client.HTTPResponse:
         if self._server is None:
-            self._server = self._proxy.upstream()
-        headers = {name: value for name, value in self.headers.items() if name.lower() not in _NOT_PASSED_ON}
+            self._server = self._proxy.connect_upstream()
+        headers = {name: value for name, value in self.headers.items() if name.lower() not in _UNFORWARDED_HEADERS}
         self._server.request(self.command, self.path, content or None, headers)
         return self._server.getresponse()
 
@@ -321,10 +322,10 @@ class _Exchange(BaseHTTPRequestHandler):
         content = response.read()
         self.send_response_only(response.status)
         for name, value in response.getheaders():
-            if name.lower() not in _NOT_PASSED_ON:
+            if name.lower() not in _UNFORWARDED_HEADERS:
                 self.send_header(name, value)
         if fault == "cut off":
-            # As some load balancers do it: the answer seems to be complete.
+            # Some load balancers truncate a response and adjust its length, so that it looks complete.
             content = content[: len(content) // 2]
         self.send_header("Content-Length", str(len(content)))
         self.end_headers()
@@ -332,31 +333,31 @@ class _Exchange(BaseHTTPRequestHandler):
             self.wfile.write(content[: len(content) // 2])
             self._reset()
         elif fault == "slow":
-            size = len(content) // _PIECES + 1
+            size = len(content) // _CHUNKS + 1
             for start in range(0, len(content), size):
                 self.wfile.write(content[start : start + size])
-                time.sleep(_SECONDS_OF_DELAY / _PIECES)
+                time.sleep(_DELAY_SECONDS / _CHUNKS)
         else:
             self.wfile.write(content)
 
     def _stream(self, response: http.client.HTTPResponse, *, cut: bool) -> None:
         self.send_response_only(response.status)
         for name, value in response.getheaders():
-            if name.lower() not in _NOT_PASSED_ON:
+            if name.lower() not in _UNFORWARDED_HEADERS:
                 self.send_header(name, value)
         self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
         while content := response.read1(1 << 16):
             if cut:
-                self._proxy.cut_watches += 1
+                self._proxy.truncated_watches += 1
                 self.wfile.write(f"{len(content):x}\r\n".encode() + content[: len(content) // 2])
                 self._reset()
                 return
             self.wfile.write(f"{len(content):x}\r\n".encode() + content + b"\r\n")
         self.wfile.write(b"0\r\n\r\n")
 
-    def _refuse(self, fault: str) -> None:
-        status, reason, message, headers = _REFUSALS[fault]
+    def _reply_with_error(self, fault: str) -> None:
+        status, reason, message, headers = _ERROR_RESPONSES[fault]
         body = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "code": status}
         content = json.dumps({**body, "reason": reason, "message": message}).encode()
         self.send_response_only(status)
@@ -373,7 +374,7 @@ class _Exchange(BaseHTTPRequestHandler):
             os.close(self.connection.detach())
 
 
-def _client_context(kubeconfig: dict[str, Any], folder: Path) -> ssl.SSLContext:
+def _client_context(kubeconfig: dict[str, Any], directory: Path) -> ssl.SSLContext:
     def decoded(value: str) -> str:
         return base64.b64decode(value).decode()
 
@@ -381,21 +382,21 @@ def _client_context(kubeconfig: dict[str, Any], folder: Path) -> ssl.SSLContext:
     context = ssl.create_default_context(
         cadata=decoded(kubeconfig["clusters"][0]["cluster"]["certificate-authority-data"])
     )
-    with tempfile.NamedTemporaryFile("w", dir=folder, suffix=".pem") as file:
+    with tempfile.NamedTemporaryFile("w", dir=directory, suffix=".pem") as file:
         file.write(decoded(user["client-certificate-data"]) + decoded(user["client-key-data"]))
         file.flush()
         context.load_cert_chain(file.name)
     return context
 
 
-def _write_kubeconfig(path: Path, server: str, authority: Path) -> None:
-    encoded = base64.b64encode(authority.read_bytes()).decode()
+def _write_kubeconfig(path: Path, server: str, ca_cert: Path) -> None:
+    encoded = base64.b64encode(ca_cert.read_bytes()).decode()
     content = {
         "apiVersion": "v1",
         "kind": "Config",
         "current-context": "proxied",
         "contexts": [{"name": "proxied", "context": {"cluster": "proxied", "user": "proxied"}}],
         "clusters": [{"name": "proxied", "cluster": {"server": server, "certificate-authority-data": encoded}}],
-        "users": [{"name": "proxied", "user": {"token": "of-no-meaning"}}],
+        "users": [{"name": "proxied", "user": {"token": "unused"}}],
     }
     path.write_text(yaml.safe_dump(content))

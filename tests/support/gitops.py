@@ -12,33 +12,33 @@ from typing import Any
 
 import yaml
 
-from tests.support.secrecy import SECRET_VALUES
+from tests.support.secrecy import SECRET_VALUES_DIR
 
 Object = dict[str, Any]
 
 _ISOLATED = {"GIT_CONFIG_GLOBAL": os.devnull, "GIT_CONFIG_NOSYSTEM": "1", "GIT_TERMINAL_PROMPT": "0"}
 _IDENTITY = ("-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "init.defaultBranch=main")
-_QUICK = ("-c", "maintenance.auto=false", "-c", "core.fsync=none")
+_FAST = ("-c", "maintenance.auto=false", "-c", "core.fsync=none")
 
 
 class Repository:
-    """A git repository. `folder` is its `addon_path`.
+    """A git repository. `addon_path` is the directory of its definition files.
 
-    Each test needs its own folder: a run treats add-ons of the same folder whose file is missing as removed.
+    Each test needs its own `addon_path`, because a run treats other add-ons from the same path as removed.
     """
 
-    def __init__(self, path: Path, folder: str = "addons") -> None:
+    def __init__(self, path: Path, addon_path: str = "addons") -> None:
         self.path = path
-        self.folder = folder
+        self.addon_path = addon_path
         self.path.mkdir(parents=True)
         self._dirty = False
         self.git("init", "--quiet", "--template=")
-        (self.path / folder).mkdir(parents=True)
+        (self.path / addon_path).mkdir(parents=True)
 
     def git(self, *arguments: str) -> str:
         environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
         result = subprocess.run(
-            ["git", *_IDENTITY, *_QUICK, "-C", str(self.path), *arguments],
+            ["git", *_IDENTITY, *_FAST, "-C", str(self.path), *arguments],
             env=environment | _ISOLATED,
             capture_output=True,
             text=True,
@@ -48,17 +48,17 @@ class Repository:
         return result.stdout.strip()
 
     def write(self, path: str, content: str | Sequence[Object]) -> None:
-        """Write a file: text as it is, objects as YAML documents."""
+        """Write a string unchanged, or objects as YAML documents."""
         file = self.path / path
         file.parent.mkdir(parents=True, exist_ok=True)
         text = content if isinstance(content, str) else yaml.dump_all(content, Dumper=yaml.CSafeDumper, sort_keys=False)
         file.write_text(text)
         self._dirty = True
         if "Secret" in text:
-            self._keep(text)
+            self._save_for_leak_scan(text)
 
     def remove(self, path: str) -> None:
-        """Remove a file or a folder."""
+        """Remove a file or a directory."""
         target = self.path / path
         self._dirty = True
         if target.is_dir():
@@ -76,22 +76,22 @@ class Repository:
 
         Pruning is on by default. Unless `namespace` is given, the add-on creates a namespace of its own name.
         """
-        place = {} if "namespace" in fields else {"namespace": name, "createNamespace": True}
-        definition = {"name": name, **place, "git": {"path": name}, "prune": True, **fields}
+        defaults = {} if "namespace" in fields else {"namespace": name, "createNamespace": True}
+        definition = {"name": name, **defaults, "git": {"path": name}, "prune": True, **fields}
         present = {field: value for field, value in definition.items() if value is not None}
-        self.write(self.file_of(name), [present])
+        self.write(self.definition_path(name), [present])
 
     def undefine(self, name: str) -> str:
         """Remove a committed definition file and return its blob ID, which is the value of an uninstall request."""
-        self.write(f"{self.folder}/.gitkeep", "")
-        self.remove(self.file_of(name))
-        return self.git("rev-parse", f"HEAD:{self.file_of(name)}")
+        self.write(f"{self.addon_path}/.gitkeep", "")
+        self.remove(self.definition_path(name))
+        return self.git("rev-parse", f"HEAD:{self.definition_path(name)}")
 
-    def file_of(self, name: str) -> str:
-        return f"{self.folder}/{name}.yaml"
+    def definition_path(self, name: str) -> str:
+        return f"{self.addon_path}/{name}.yaml"
 
     def commit(self, message: str = "change") -> str:
-        """Commit everything and return the commit's id."""
+        """Commit everything and return the commit ID."""
         self._dirty = True
         self.commit_changes(message)
         return self.git("rev-parse", "HEAD")
@@ -103,11 +103,11 @@ class Repository:
             self.git("commit", "--quiet", "--allow-empty", "--message", message)
             self._dirty = False
 
-    def _keep(self, text: str) -> None:
+    def _save_for_leak_scan(self, text: str) -> None:
         """Save the text for the search for secret values, because the file may be overwritten."""
-        kept = self.path.with_name(SECRET_VALUES)
-        kept.mkdir(exist_ok=True)
-        with (kept / f"{self.path.name}.yaml").open("a") as file:
+        directory = self.path.with_name(SECRET_VALUES_DIR)
+        directory.mkdir(exist_ok=True)
+        with (directory / f"{self.path.name}.yaml").open("a") as file:
             file.write(f"\n---\n{text}\n")
 
     def fingerprint(self) -> dict[str, str]:
@@ -115,12 +115,12 @@ class Repository:
         return fingerprint(self.path)
 
 
-def fingerprint(folder: Path) -> dict[str, str]:
+def fingerprint(directory: Path) -> dict[str, str]:
     """Return the modification time and checksum of everything in a directory."""
-    return {str(path.relative_to(folder)): _state(path) for path in sorted(folder.rglob("*"))}
+    return {str(path.relative_to(directory)): _fingerprint_file(path) for path in sorted(directory.rglob("*"))}
 
 
-def _state(path: Path) -> str:
+def _fingerprint_file(path: Path) -> str:
     if not path.is_file():
-        return "no file"
+        return "not a file"
     return f"{path.stat().st_mtime_ns} {hashlib.sha256(path.read_bytes()).hexdigest()}"

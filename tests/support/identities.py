@@ -10,24 +10,24 @@ import yaml
 from local_cluster import Cluster
 from tests.support.kube import Kube
 
-RBAC = "rbac.authorization.k8s.io"
-IMPERSONATED = "system:serviceaccount:rendimiento-system:rendimiento-addons"
+RBAC_GROUP = "rbac.authorization.k8s.io"
+IMPERSONATED_USER = "system:serviceaccount:rendimiento-system:rendimiento-addons"
 """The service account that bootstrap creates for `addon_impersonate`."""
 
 
-def account(namespace: str, name: str) -> str:
+def service_account_user(namespace: str, name: str) -> str:
     """Return the user name of a service account."""
     return f"system:serviceaccount:{namespace}:{name}"
 
 
-def log_in(cluster: Cluster, kube: Kube, namespace: str, name: str, folder: Path) -> Path:
-    """Create a service account in an existing namespace, and write a kubeconfig for it into `folder`."""
+def create_service_account_kubeconfig(cluster: Cluster, kube: Kube, namespace: str, name: str, directory: Path) -> Path:
+    """Create a service account in an existing namespace, and write a kubeconfig for it into `directory`."""
     kube.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}}, namespace=namespace)
     url = f"/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token"
     token = kube.request("POST", url, {"spec": {}})["status"]["token"]
     config: dict[str, Any] = yaml.safe_load(cluster.kubeconfig.read_text())
     config["users"] = [{"name": user["name"], "user": {"token": token}} for user in config["users"]]
-    path = folder / f"{name}.kubeconfig"
+    path = directory / f"{name}.kubeconfig"
     path.write_text(yaml.safe_dump(config))
     path.chmod(0o600)
     return path
@@ -35,16 +35,16 @@ def log_in(cluster: Cluster, kube: Kube, namespace: str, name: str, folder: Path
 
 def grant(kube: Kube, name: str, subject: str, rules: list[dict[str, Any]], namespace: str = "") -> None:
     """Create or replace a role, in a namespace or cluster-wide, and bind it to the user `subject`."""
-    place = {"namespace": namespace} if namespace else {}
+    scope = {"namespace": namespace} if namespace else {}
     prefix = "" if namespace else "Cluster"
-    metadata = {"name": name, **place}
-    role = {"apiVersion": f"{RBAC}/v1", "kind": f"{prefix}Role", "metadata": metadata, "rules": rules}
+    metadata = {"name": name, **scope}
+    role = {"apiVersion": f"{RBAC_GROUP}/v1", "kind": f"{prefix}Role", "metadata": metadata, "rules": rules}
     binding = {
-        "apiVersion": f"{RBAC}/v1",
+        "apiVersion": f"{RBAC_GROUP}/v1",
         "kind": f"{prefix}RoleBinding",
         "metadata": metadata,
-        "roleRef": {"apiGroup": RBAC, "kind": f"{prefix}Role", "name": name},
-        "subjects": [{"apiGroup": RBAC, "kind": "User", "name": subject}],
+        "roleRef": {"apiGroup": RBAC_GROUP, "kind": f"{prefix}Role", "name": name},
+        "subjects": [{"apiGroup": RBAC_GROUP, "kind": "User", "name": subject}],
     }
     kube.apply(role, binding)
 

@@ -59,7 +59,7 @@ class _Resource:
 class Kube:
     """A client with the identity of one kubeconfig.
 
-    `kind` arguments take what kubectl takes: `configmap`, `ConfigMap`, `pvc`, `widgets.example.com` or
+    `kind` arguments accept the same forms as kubectl: `configmap`, `ConfigMap`, `pvc`, `widgets.example.com` or
     `widgets.v2.example.com`. The namespace of a single object defaults to `default`.
     """
 
@@ -113,21 +113,27 @@ class Kube:
 
     def list(self, kind: str, selector: str = "", namespace: str | None = None) -> Sequence[Object]:
         """List the objects that match a label selector, by default in all namespaces."""
-        found = self._send("GET", kind, namespace, labelSelector=selector)
-        head = {"apiVersion": found["apiVersion"], "kind": self._resource(kind).kind}
-        return [head | item for item in found["items"]]
+        response = self._send("GET", kind, namespace, labelSelector=selector)
+        head = {"apiVersion": response["apiVersion"], "kind": self._resource(kind).kind}
+        return [head | item for item in response["items"]]
 
     def serves(self, kind: str) -> bool:
         """Return True if discovery lists the kind now."""
         self._discover()
         return kind.lower() in self._resources
 
-    def can(self, verb: str, resource: str, namespace: str) -> bool:
+    def can_i(self, verb: str, resource: str, namespace: str) -> bool:
         """Check a permission of this user, such as `get` on `secrets` or on `secrets/name`."""
         kind, _, name = resource.partition("/")
-        found = self._resource(kind)
-        group = found.api_version.rpartition("/")[0]
-        attributes = {"verb": verb, "group": group, "resource": found.plural, "name": name, "namespace": namespace}
+        api_resource = self._resource(kind)
+        group = api_resource.api_version.rpartition("/")[0]
+        attributes = {
+            "verb": verb,
+            "group": group,
+            "resource": api_resource.plural,
+            "name": name,
+            "namespace": namespace,
+        }
         path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
         return bool(self.request("POST", path, {"spec": {"resourceAttributes": attributes}})["status"]["allowed"])
 
@@ -135,20 +141,22 @@ class Kube:
 
     def create(self, *objects: Object, namespace: str | None = None, manager: str = "kubectl-create") -> None:
         """Create objects. `namespace` applies to those without one."""
-        for each in objects:
-            self._send("POST", _kind_of(each), _namespace_of(each, namespace), body=each, fieldManager=manager)
+        for manifest in objects:
+            self._send(
+                "POST", _get_kind(manifest), _get_namespace(manifest, namespace), body=manifest, fieldManager=manager
+            )
 
     def apply(
         self, *objects: Object, namespace: str | None = None, manager: str = "kubectl", force: bool = False
     ) -> None:
         """Apply objects with server-side apply."""
-        for each in objects:
-            place = _kind_of(each), _namespace_of(each, namespace), each["metadata"]["name"]
-            self._send("PATCH", *place, body=each, patch="apply", fieldManager=manager, force=str(force).lower())
+        for manifest in objects:
+            target = _get_kind(manifest), _get_namespace(manifest, namespace), manifest["metadata"]["name"]
+            self._send("PATCH", *target, body=manifest, patch="apply", fieldManager=manager, force=str(force).lower())
 
     def replace(self, manifest: Object, *, manager: str = "kubectl-replace") -> None:
-        place = _kind_of(manifest), _namespace_of(manifest, None), manifest["metadata"]["name"]
-        self._send("PUT", *place, body=manifest, fieldManager=manager)
+        target = _get_kind(manifest), _get_namespace(manifest, None), manifest["metadata"]["name"]
+        self._send("PUT", *target, body=manifest, fieldManager=manager)
 
     def patch(
         self,
@@ -235,30 +243,30 @@ class Kube:
             for group in self.request("GET", root, headers={"Accept": _DISCOVERY})["items"]:
                 name = group["metadata"].get("name", "")
                 for version in group["versions"]:
-                    for each in version.get("resources") or []:
-                        kind, plural = each["responseKind"]["kind"], each["resource"]
+                    for entry in version.get("resources") or []:
+                        kind, plural = entry["responseKind"]["kind"], entry["resource"]
                         api_version = f"{name}/{version['version']}".lstrip("/")
-                        resource = _Resource(api_version, kind, plural, each["scope"] == "Namespaced")
-                        for alias in (kind.lower(), plural, *each.get("shortNames", [])):
+                        resource = _Resource(api_version, kind, plural, entry["scope"] == "Namespaced")
+                        for alias in (kind.lower(), plural, *entry.get("shortNames", [])):
                             for suffix in ("", f".{name}", f".{version['version']}.{name}"):
                                 index.setdefault(alias + suffix, resource)
         self._resources = index
 
 
-def _kind_of(manifest: Object) -> str:
+def _get_kind(manifest: Object) -> str:
     group, _, version = manifest["apiVersion"].rpartition("/")
     return f"{manifest['kind']}.{version}.{group}"
 
 
-def _namespace_of(manifest: Object, default: str | None) -> str:
+def _get_namespace(manifest: Object, default: str | None) -> str:
     return str(manifest["metadata"].get("namespace") or default or "default")
 
 
 def title(manifest: Object) -> str:
     """Return `Kind namespace/name`, the form in which the engine names an object."""
     metadata = manifest["metadata"]
-    place = f"{metadata['namespace']}/" if metadata.get("namespace") else ""
-    return f"{manifest['kind']} {place}{metadata['name']}"
+    prefix = f"{metadata['namespace']}/" if metadata.get("namespace") else ""
+    return f"{manifest['kind']} {prefix}{metadata['name']}"
 
 
 def inventory(addon: Object) -> dict[str, str]:
@@ -269,13 +277,13 @@ def inventory(addon: Object) -> dict[str, str]:
 
 def conditions(manifest: Object) -> dict[str, str]:
     """Return the status of each condition, by type."""
-    return {each["type"]: each["status"] for each in (manifest.get("status") or {}).get("conditions") or []}
+    return {entry["type"]: entry["status"] for entry in (manifest.get("status") or {}).get("conditions") or []}
 
 
-def wait_until(condition: Callable[[], object], what: str, seconds: float = 60) -> None:
+def wait_until(condition: Callable[[], object], description: str, timeout: float = 60) -> None:
     """Poll until the condition is true. The deadline is generous because it only matters when a test fails."""
-    deadline, pause = time.monotonic() + seconds, 0.005
+    deadline, pause = time.monotonic() + timeout, 0.005
     while not condition():
-        assert time.monotonic() < deadline, f"timed out after {seconds:.0f} s waiting until {what}"
+        assert time.monotonic() < deadline, f"timed out after {timeout:.0f} s waiting until {description}"
         time.sleep(pause)
         pause = min(2 * pause, 0.1)

@@ -17,15 +17,23 @@ class Exchange(BaseHTTPRequestHandler):
     # Headers and body are separate writes. With Nagle's algorithm, the body would wait for an ACK.
     disable_nagle_algorithm = True
 
-    def content(self) -> bytes:
+    def read_body(self) -> bytes:
         return self.rfile.read(int(self.headers.get("Content-Length", 0)))
 
     def reply(
-        self, status: int, content: bytes = b"", type: str = "text/plain", headers: Mapping[str, str] | None = None
+        self,
+        status: int,
+        content: bytes = b"",
+        content_type: str = "text/plain",
+        headers: Mapping[str, str] | None = None,
     ) -> None:
-        """Send a response. ``headers`` can override Content-Type and Content-Length."""
+        """Send a response. `headers` can override Content-Type and Content-Length."""
         self.send_response(status)
-        for name, value in {"Content-Type": type, "Content-Length": str(len(content)), **(headers or {})}.items():
+        for name, value in {
+            "Content-Type": content_type,
+            "Content-Length": str(len(content)),
+            **(headers or {}),
+        }.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(content)
@@ -34,13 +42,13 @@ class Exchange(BaseHTTPRequestHandler):
         pass
 
 
-class Loopback:
-    """Call ``answer`` for each request until the server is closed. Use HTTPS if ``tls`` is given."""
+class LoopbackServer:
+    """Call `handler` for each request until the server is closed. Use HTTPS if `tls` is given."""
 
-    def __init__(self, answer: Callable[[Exchange], None], tls: ssl.SSLContext | None = None) -> None:
+    def __init__(self, handler: Callable[[Exchange], None], tls: ssl.SSLContext | None = None) -> None:
         class Handler(Exchange):
             def do_GET(self) -> None:
-                answer(self)
+                handler(self)
 
             do_POST = do_PUT = do_PATCH = do_DELETE = do_GET  # noqa: N815
 

@@ -1,4 +1,4 @@
-"""Kubernetes objects for tests, as small as they can be."""
+"""Minimal Kubernetes objects for tests."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def service(name: str, namespace: str | None = None, port: int = 80) -> Object:
 def deployment(
     name: str, namespace: str | None = None, *, image: str = "none", replicas: int = 1, outcome: str = ""
 ) -> Object:
-    """:param outcome: how the pods misbehave: fail, hang or unready (the local cluster knows these); empty for well."""
+    """Return a Deployment. The local cluster makes its pods `fail`, `hang` or stay `unready` if `outcome` is set."""
     labels = {"app": name} | ({"test.io/outcome": outcome} if outcome else {})
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "image": image}]}}
     spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
@@ -41,8 +41,8 @@ def job(name: str, namespace: str | None = None, **metadata: Any) -> Object:
     return {**_object("batch/v1", "Job", name, namespace, metadata), "spec": {"template": template}}
 
 
-def volume_claim(name: str, namespace: str | None = None, *, volume: str) -> Object:
-    """A claim for one volume, see ``volume``."""
+def persistent_volume_claim(name: str, namespace: str | None = None, *, volume: str) -> Object:
+    """Return a PVC that binds to the PersistentVolume named `volume`."""
     spec = {
         "accessModes": ["ReadWriteOnce"],
         "resources": {"requests": {"storage": "1Gi"}},
@@ -52,7 +52,7 @@ def volume_claim(name: str, namespace: str | None = None, *, volume: str) -> Obj
     return {**_object("v1", "PersistentVolumeClaim", name, namespace), "spec": spec}
 
 
-def volume(name: str) -> Object:
+def persistent_volume(name: str) -> Object:
     spec = {
         "accessModes": ["ReadWriteOnce"],
         "capacity": {"storage": "1Gi"},
@@ -62,8 +62,8 @@ def volume(name: str) -> Object:
     return {**_object("v1", "PersistentVolume", name), "spec": spec}
 
 
-def custom_kind(group: str, kind: str) -> Object:
-    """The CustomResourceDefinition of a namespaced kind whose spec holds an integer ``size`` and a text ``color``."""
+def custom_resource_definition(group: str, kind: str) -> Object:
+    """Return the CRD of a namespaced kind whose spec has the integer `size` and the string `color`."""
     plural = f"{kind.lower()}s"
     fields = {"size": {"type": "integer"}, "color": {"type": "string"}}
     schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": fields}}}
@@ -79,12 +79,12 @@ def custom_kind(group: str, kind: str) -> Object:
     }
 
 
-def custom(group: str, kind: str, name: str, namespace: str | None = None, **spec: Any) -> Object:
+def custom_resource(group: str, kind: str, name: str, namespace: str | None = None, **spec: Any) -> Object:
     return {**_object(f"{group}/v1", kind, name, namespace), "spec": spec}
 
 
 def _object(
     api_version: str, kind: str, name: str, namespace: str | None = None, metadata: dict[str, Any] | None = None
 ) -> Object:
-    place = {} if namespace is None else {"namespace": namespace}
-    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **place, **(metadata or {})}}
+    scope = {} if namespace is None else {"namespace": namespace}
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **scope, **(metadata or {})}}

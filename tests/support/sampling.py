@@ -22,7 +22,7 @@ def count(*, sample: int, full: int) -> int:
     return full if FULL else sample
 
 
-def generator(purpose: str) -> random.Random:
+def create_rng(purpose: str) -> random.Random:
     """Return a random generator that depends only on the seed and the purpose."""
     return random.Random(f"{SEED}/{purpose}")
 
@@ -31,4 +31,4 @@ def choose(cases: Sequence[T], *, sample: int) -> list[T]:
     """Return a sample of the cases in their original order, or all of them in a full run."""
     if FULL or sample >= len(cases):
         return list(cases)
-    return [cases[index] for index in sorted(generator(str(len(cases))).sample(range(len(cases)), sample))]
+    return [cases[index] for index in sorted(create_rng(str(len(cases))).sample(range(len(cases)), sample))]

@@ -5,32 +5,32 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from tests.support.loopback import Exchange, Loopback
+from tests.support.loopback import Exchange, LoopbackServer
 
 
-class SmallServer(Loopback):
-    """Serve ``answers``, which maps each path to a response body or an error code. Other paths return 404.
+class StubApiServer(LoopbackServer):
+    """Serve `responses`, which maps each path to a response body or an error code. Other paths return 404.
 
-    A body of kind ``Status`` is sent with its ``code`` as the HTTP status.
+    A body of kind `Status` is sent with its `code` as the HTTP status.
     """
 
     def __init__(self) -> None:
-        self.answers: dict[str, Any] = {}
-        self.asked: list[str] = []
-        super().__init__(self._answer)
+        self.responses: dict[str, Any] = {}
+        self.requested_paths: list[str] = []
+        super().__init__(self._handle)
 
-    def _answer(self, request: Exchange) -> None:
+    def _handle(self, request: Exchange) -> None:
         path = request.path.partition("?")[0]
-        self.asked.append(path)
-        body = self.answers.get(path, 404)
+        self.requested_paths.append(path)
+        body = self.responses.get(path, 404)
         if isinstance(body, int):
             body = {"kind": "Status", "code": body}
         status = body["code"] if isinstance(body, dict) and body.get("kind") == "Status" else 200
         request.reply(status, json.dumps(body).encode(), "application/json")
 
 
-def forbidden(user: str, resource: str) -> dict[str, Any]:
-    """Return the ``Status`` with which RBAC denies a list request."""
+def forbidden_status(user: str, resource: str) -> dict[str, Any]:
+    """Return the `Status` with which RBAC denies a list request."""
     group = resource.partition(".")[2]
     name = resource.partition(".")[0]
     message = (

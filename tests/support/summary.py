@@ -16,7 +16,7 @@ class Step(NamedTuple):
     detail: str = ""
 
     @classmethod
-    def of(cls, module: str, arguments: dict[str, Any]) -> Step:
+    def from_call(cls, module: str, arguments: dict[str, Any]) -> Step:
         """Build a step from a module's short or fully qualified name and its arguments."""
         detail = " ".join(arguments[name] for name in ("state", "phase", "stage", "event") if arguments.get(name))
         return cls(module.rpartition("addon_")[2], arguments.get("name") or "", detail)
@@ -47,26 +47,32 @@ class Summary:
 
     @property
     def phases(self) -> dict[str, str]:
+        """The phase of each add-on."""
         return {name: row["phase"] for name, row in self.addons.items()}
 
     def counts(self, addon: str) -> dict[str, int]:
         """Return the nonzero columns of an add-on's row."""
         return {column: self.addons[addon][column] for column in _COLUMNS if self.addons[addon][column]}
 
-    def why(self, addon: str) -> str:
-        return str(self.addons[addon]["why"])
+    def message(self, addon: str) -> str:
+        """Return the message in an add-on's row."""
+        return str(self.addons[addon]["message"])
 
-    def succeeded(self) -> Self:
+    def reason(self, addon: str) -> str:
+        """Return the reason code in an add-on's row. It compares equal to a member of `Code`."""
+        return str(self.addons[addon]["reason"])
+
+    def assert_succeeded(self) -> Self:
         """Assert that the play succeeded."""
         assert not self.error, self.output
         return self
 
-    def failed(self) -> Self:
+    def assert_failed(self) -> Self:
         """Assert that the play failed."""
         assert self.error, self.output
         return self
 
-    def synced(self, *addons: str) -> Self:
+    def assert_synced(self, *addons: str) -> Self:
         """Assert that these add-ons, by default all, are Synced."""
         assert {self.phases.get(name) for name in addons or self.phases} == {"Synced"}, self.output
         return self

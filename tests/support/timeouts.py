@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import Timeouts
 
-FAST = Timeouts(
+FAST_TIMEOUTS = Timeouts(
     retry_backoff=0.02,
     lock_poll=0.05,
     poll=0.05,
@@ -21,5 +21,5 @@ FAST = Timeouts(
 
 Deadlines for operations that must succeed keep their defaults, because tests run on overloaded machines. So do the lock
 duration and the progress intervals. A test that expects a deadline to expire, or an object to recover within a grace
-period, overrides that field: ``dataclasses.replace(FAST, lock_wait=0.2)``.
+period, overrides that field: `dataclasses.replace(FAST_TIMEOUTS, lock_wait=0.2)`.
 """

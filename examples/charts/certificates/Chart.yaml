@@ -1,7 +1,7 @@
 ---
 apiVersion: v2
 name: certificates
-description: Issues the certificates of a cluster and renews them in time
+description: Issues and renews TLS certificates
 type: application
 version: 1.6.0
 appVersion: 1.6.2
@@ -11,7 +11,7 @@ maintainers:
   - name: Platform team
     email: platform@example.com
 dependencies:
-  # Lies in charts/ as a folder, so there is nothing to fetch.
+  # The subchart is vendored in charts/, so Helm does not download it.
   - name: trust-bundles
     version: 0.4.1
     condition: trust-bundles.enabled

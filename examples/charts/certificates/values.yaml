@@ -1,24 +1,24 @@
 ---
-# How many controllers; one of them leads.
+# The number of controller replicas. One is elected leader.
 replicas: 1
 
 image:
   repository: registry.example.com/security/certificates
-  # The chart's appVersion if empty.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # The controller's configuration file.
 config:
-  # A certificate is renewed when this part of its lifetime is left.
+  # Renew a certificate when this fraction of its lifetime remains.
   renewAt: 0.33
   concurrentRenewals: 8
   log:
     level: info
     format: json
 
-# By name. Each has either `acme` or `ca`.
+# Issuers by name. Set either `acme` or `ca` for each.
 issuers: {}
 #  internal:
 #    ca:
@@ -29,14 +29,14 @@ issuers: {}
 #      email: platform@example.com
 
 serviceAccount:
-  # The full name of the release if empty.
+  # Defaults to the full name of the release.
   name: ""
   annotations: {}
 
 metrics:
   enabled: true
   port: 9402
-  # A PodMonitor appears only where its kind is served.
+  # The PodMonitor is created only if its CRD is installed.
   podMonitor:
     interval: 60s
 
@@ -52,6 +52,6 @@ resources:
 nodeSelector: {}
 tolerations: []
 
-# Copies the certificates of authorities into namespaces.
+# Copies CA certificates into namespaces.
 trust-bundles:
   enabled: false

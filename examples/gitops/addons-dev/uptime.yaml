@@ -2,7 +2,7 @@
 name: uptime
 title: Uptime
 category: observability
-description: The checks of production, at a slower pace and without alarms.
+description: Runs the production probes less often and without alerts.
 namespace: uptime
 createNamespace: true
 git:

@@ -2,11 +2,11 @@
 name: certificates
 title: Certificates
 category: security
-description: Issues and renews the certificates of this cluster.
+description: Issues and renews TLS certificates.
 namespace: certificates
 createNamespace: true
 helm:
-  # The demo serves this one. Yours will be an https:// URL.
+  # The demo serves this repository. Use an https:// URL for your own charts.
   repo: http://127.0.0.1:8879
   chart: certificates
   version: 1.6.0
@@ -29,10 +29,10 @@ values:
     authorities:
       internal.pem: |
         -----BEGIN CERTIFICATE-----
-        placeholder of the internal authority
+        placeholder for the internal CA certificate
         -----END CERTIFICATE-----
-# The chart asks whether databases are served here.
+# The chart checks whether the PostgresCluster CRD is installed.
 dependsOn:
   - postgres-operator
-# A mistake here ends every TLS connection, so each change waits until somebody asks for it.
+# A mistake here can break TLS for the whole cluster, so every change requires approval.
 manualSync: true

@@ -2,10 +2,10 @@
 name: dashboard
 title: Cluster dashboard
 category: observability
-description: Boards and alerts for the people on call.
+description: Dashboards and alerts for the on-call team.
 namespace: dashboard
 createNamespace: true
 git:
   path: dashboard
-# What leaves the folder leaves the cluster.
+# Delete objects that are removed from the source.
 prune: true

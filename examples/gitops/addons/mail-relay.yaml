@@ -2,10 +2,10 @@
 name: mail-relay
 title: Mail relay
 category: messaging
-description: Takes the mail of applications and hands it to the provider.
+description: Relays mail from applications to the mail provider.
 namespace: mail
 createNamespace: true
 git:
   path: mail-relay
-# It ran before this repository did. It is taken over as it is, or not at all.
+# The relay was installed with kubectl. Adopt its objects if that does not change them.
 adopt: true

@@ -2,11 +2,11 @@
 name: postgres-clusters
 title: Postgres clusters
 category: databases
-description: The databases that the teams of this cluster use.
+description: The Postgres databases of the application teams.
 namespace: databases
 createNamespace: true
 git:
   path: postgres-clusters
-# Its custom resources are of kinds that the operator's add-on brings.
+# The operator's add-on installs the CRDs for these custom resources.
 dependsOn:
   - postgres-operator

@@ -2,7 +2,7 @@
 name: postgres-operator
 title: Postgres operator
 category: databases
-description: Runs PostgresClusters and their backups.
+description: Manages Postgres clusters and their backups.
 namespace: postgres-operator
 createNamespace: true
 git:

@@ -2,11 +2,11 @@
 name: registry
 title: Container registry
 category: delivery
-description: The registry that the builds of this cluster push to, in six components.
+description: A container registry for CI builds.
 namespace: registry
 createNamespace: true
 git:
   path: registry
 prune: true
-# Two replicas of each component, a database and a migration need longer than the default.
+# The database migration and the rollout take longer than the default of 300 seconds.
 wait: 600

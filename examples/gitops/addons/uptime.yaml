@@ -2,12 +2,12 @@
 name: uptime
 title: Uptime
 category: observability
-description: Asks every public service whether it answers.
+description: Monitors the availability of public services.
 namespace: uptime
 createNamespace: true
 git:
   path: uptime/chart
-  # Later files win. addons-dev has the same chart with the values of the other cluster.
+  # Later files take precedence. addons-dev uses the same chart with development values.
   valuesFiles:
     - uptime/values/common.yaml
     - uptime/values/production.yaml

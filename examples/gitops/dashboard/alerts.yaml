@@ -1,5 +1,5 @@
 ---
-# The double braces belong to the alert manager. Nothing of an add-on is ever a template to the engine.
+# The double braces are alert templates. Ansible never templates manifests, so they need no escaping.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,5 @@
 ---
-# Mails the week's capacity report on Monday morning.
+# Sends the weekly capacity report every Monday morning.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

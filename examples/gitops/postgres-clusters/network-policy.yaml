@@ -1,5 +1,5 @@
 ---
-# Applications reach the databases; the databases reach each other, the name service and the backup target.
+# Allow ingress from applications, and egress to other instances, DNS and the backup target.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

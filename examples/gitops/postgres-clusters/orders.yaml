@@ -1,5 +1,5 @@
 ---
-# The shop's orders: three instances, no commit without a second copy.
+# The orders database: three instances with synchronous replication.
 apiVersion: databases.example.com/v1
 kind: PostgresCluster
 metadata:
@@ -62,6 +62,6 @@ metadata:
     team: shop
 type: Opaque
 stringData:
-  # Placeholders. A real repository keeps such values encrypted or outside of git.
+  # Placeholders. Do not commit real credentials.
   orders: change-me
   orders_reports: change-me-too

@@ -1,5 +1,5 @@
 ---
-- name: Keep the add-ons equal to the repository
+- name: Sync the add-ons
   hosts: localhost
   gather_facts: false
   pre_tasks:
@@ -11,16 +11,16 @@
           - local_cluster
           - binaries
         chdir: "{{ molecule_checkout }}"
-      register: molecule_programs
+      register: molecule_binaries
       changed_when: false
   roles:
     - role: rendimiento.addons.addon
       vars:
-        addon_repo: "{{ molecule_folder }}/gitops"
+        addon_repo: "{{ molecule_directory }}/gitops"
         addon_kubeconfig: "{{ molecule_kubeconfig }}"
-        addon_summary_file: "{{ molecule_folder }}/summary.json"
-        # One add-on of each kind: plain YAML, a kustomization and a chart.
+        addon_summary_file: "{{ molecule_directory }}/summary.json"
+        # One add-on of each source type: plain YAML, a kustomization and a chart.
         addon_only: [dashboard, search, uptime]
-        addon_helm: "{{ molecule_programs.stdout | regex_search('^helm=(.+)$', '\\1', multiline=true) | first }}"
-        addon_kustomize: "{{ molecule_programs.stdout | regex_search('^kustomize=(.+)$', '\\1', multiline=true) | first }}"
-        addon_cache_dir: "{{ molecule_folder }}/cache"
+        addon_helm: "{{ molecule_binaries.stdout | regex_search('^helm=(.+)$', '\\1', multiline=true) | first }}"
+        addon_kustomize: "{{ molecule_binaries.stdout | regex_search('^kustomize=(.+)$', '\\1', multiline=true) | first }}"
+        addon_cache_dir: "{{ molecule_directory }}/cache"

@@ -1,9 +1,9 @@
 ---
-- name: Start a private Kubernetes API
+- name: Create the test cluster
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Start it
+    - name: Start the local cluster
       ansible.builtin.command:
         argv:
           - "{{ ansible_playbook_python }}"
@@ -11,6 +11,6 @@
           - local_cluster
           - up
           - --dir
-          - "{{ molecule_folder }}/cluster"
+          - "{{ molecule_directory }}/cluster"
         chdir: "{{ molecule_checkout }}"
         creates: "{{ molecule_kubeconfig }}"

@@ -1,9 +1,9 @@
 ---
-- name: End the private Kubernetes API
+- name: Destroy the test cluster
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: End it
+    - name: Stop the local cluster
       ansible.builtin.command:
         argv:
           - "{{ ansible_playbook_python }}"
@@ -11,12 +11,12 @@
           - local_cluster
           - down
           - --dir
-          - "{{ molecule_folder }}/cluster"
+          - "{{ molecule_directory }}/cluster"
         chdir: "{{ molecule_checkout }}"
         removes: "{{ molecule_kubeconfig }}"
 
-    - name: Remove what it left
+    - name: Remove the cluster and the repository
       ansible.builtin.file:
-        path: "{{ molecule_folder }}/{{ item }}"
+        path: "{{ molecule_directory }}/{{ item }}"
         state: absent
       loop: [cluster, gitops]

@@ -1,6 +1,6 @@
 ---
-# The role on a private Kubernetes API of its own: converge, converge again without a change, verify.
-# Run it with `molecule test` in the folder `extensions`, or with `make test-long`, which sets everything up.
+# Run the role twice against a local cluster, and verify that the second run changes nothing.
+# Use `make test-long`, or `molecule test` in the `extensions` directory.
 driver:
   name: default
 platforms:
@@ -17,8 +17,8 @@ provisioner:
         ansible_connection: local
         ansible_python_interpreter: "{{ ansible_playbook_python }}"
         molecule_checkout: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') | dirname }}"
-        molecule_folder: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}"
-        molecule_kubeconfig: "{{ molecule_folder }}/cluster/kubeconfig"
+        molecule_directory: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}"
+        molecule_kubeconfig: "{{ molecule_directory }}/cluster/kubeconfig"
 scenario:
   test_sequence:
     - destroy

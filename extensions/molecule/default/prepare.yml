@@ -1,25 +1,25 @@
 ---
-- name: Make the gitops repository
+- name: Create the gitops repository
   hosts: localhost
   gather_facts: false
   tasks:
     - name: Copy the example
       ansible.builtin.copy:
         src: "{{ molecule_checkout }}/examples/gitops/"
-        dest: "{{ molecule_folder }}/gitops/"
+        dest: "{{ molecule_directory }}/gitops/"
         mode: preserve
 
-    # The git module clones; it does not commit.
-    - name: Commit it # noqa: command-instead-of-module
+    # The git module cannot commit.
+    - name: Commit the example # noqa: command-instead-of-module
       ansible.builtin.shell: |
         git init --quiet --initial-branch main
         git add --all
-        git -c user.name=molecule -c user.email=molecule@example.com commit --quiet --message "The example"
+        git -c user.name=molecule -c user.email=molecule@example.com commit --quiet --message "Add the example"
       args:
-        chdir: "{{ molecule_folder }}/gitops"
-        creates: "{{ molecule_folder }}/gitops/.git"
+        chdir: "{{ molecule_directory }}/gitops"
+        creates: "{{ molecule_directory }}/gitops/.git"
 
-- name: Prepare the cluster
+- name: Bootstrap the cluster
   ansible.builtin.import_playbook: rendimiento.addons.bootstrap
   vars:
     addon_kubeconfig: "{{ molecule_kubeconfig }}"

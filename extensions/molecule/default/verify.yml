@@ -1,14 +1,14 @@
 ---
-- name: Look at what the last run says
+- name: Verify the last run
   hosts: localhost
   gather_facts: false
   tasks:
     - name: Read the summary
       ansible.builtin.slurp:
-        src: "{{ molecule_folder }}/summary.json"
+        src: "{{ molecule_directory }}/summary.json"
       register: summary
 
-    - name: Everything is in sync, and the second run had nothing to do
+    - name: Assert that all add-ons are Synced and unchanged
       ansible.builtin.assert:
         that:
           - addons | length == 3

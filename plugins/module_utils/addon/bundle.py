@@ -1,106 +1,109 @@
-"""What a render of one add-on yields: its objects, its hooks apart, and the digests that identify them."""
+"""The bundle: the rendered objects and hooks of one add-on, with the digests that identify them."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from ..k8s.manifest.objects import Manifest, ObjectKey, key_of, split_api_version
-
-# What an uninstall goes by in the place of a source, and what it tells besides what is deleted and what is kept.
+from ..k8s.manifest.objects import Manifest, ObjectKey, get_object_key, split_api_version
 
 
 @dataclass(frozen=True, slots=True)
 class InstalledObject:
-    """An object of the applied version; ``blockers`` are those that it was applied after, and is deleted before."""
+    """An object of the applied revision. An uninstall deletes the object before its `dependencies`."""
 
     key: ObjectKey
     version: str
-    blockers: list[ObjectKey] = field(default_factory=list)
+    dependencies: list[ObjectKey] = field(default_factory=list)
 
 
 @dataclass(slots=True)
 class Footprint:
-    """What a version of an add-on put into the cluster.
+    """The objects that one revision of an add-on created, saved for an uninstall after the source is removed.
 
-    ``hooks`` are those of all events: they tell where to look for what hooks left. ``confidential`` are objects with
-    secret values, which the log of a delete hook may repeat when the objects themselves are gone. ``unsaved`` are
-    those for which there was no room: then nothing is shown of what a hook holds or says.
+    Attributes:
+        hooks: The hooks of all events, for finding leftover hook objects.
+        secret_objects: The objects with secret values, for redacting the logs of delete hooks.
+        unsaved: The objects with secret values that were too large to save. If there are any, hook output is hidden.
     """
 
     objects: list[InstalledObject] = field(default_factory=list)
     hooks: list[ObjectKey] = field(default_factory=list)
-    confidential: list[Manifest] = field(default_factory=list)
+    secret_objects: list[Manifest] = field(default_factory=list)
     unsaved: list[ObjectKey] = field(default_factory=list)
 
     @property
-    def unmaskable(self) -> str:
-        """Why not all secret values are known, empty when they are."""
-        return f"{self.unsaved[0]} was too large to be saved for masking" if self.unsaved else ""
+    def unredactable_reason(self) -> str:
+        """An explanation if some secret values are unknown, or else an empty string."""
+        return f"{self.unsaved[0]} was too large to save for redaction" if self.unsaved else ""
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
 class UninstallReport:
-    """What whoever uninstalls has to know.
+    """The side effects of an uninstall.
 
-    ``dependents`` are the add-ons that still depend on this one. ``finalizers`` say which objects are waited for, and
-    which will hang. ``leftovers`` are the objects that hooks left, which stay.
+    Attributes:
+        dependents: The add-ons that still depend on this one.
+        finalizers: A message for each object whose finalizers delay or block its deletion.
+        leftovers: The objects that hooks created and that the uninstall keeps.
     """
 
     dependents: list[str] = field(default_factory=list)
     finalizers: list[str] = field(default_factory=list)
     leftovers: list[str] = field(default_factory=list)
 
-    def lines(self) -> list[str]:
+    def format_lines(self) -> list[str]:
+        """Return one line per side effect."""
         return [
-            *(f"still depended on by add-on {name}" for name in self.dependents),
+            *(f"add-on {name} still depends on this add-on" for name in self.dependents),
             *self.finalizers,
-            *(f"stays: {title} (left by a hook)" for title in self.leftovers),
+            *(f"keep: {title} (created by a hook)" for title in self.leftovers),
         ]
 
 
 @dataclass(frozen=True, slots=True)
 class BundleObject:
-    """One object as it will be sent, unless the plan has another body for it.
+    """A rendered object.
 
-    ``source`` is where it was read, for messages (``web/app.yaml, document 2``). ``generated`` marks the Namespace
-    of ``createNamespace``: it is made when it is missing and left alone when somebody else made it. ``second`` is the
-    same object as a second render of the same input made it, where that differs: those fields were made up.
+    Attributes:
+        source: The location in the source, such as `web/app.yaml, document 2`.
+        auto_created: True for the Namespace of `createNamespace`, which is left unchanged if it already exists.
+        second_render: The object from a second render of the same input, if it differs because of generated values.
     """
 
     manifest: Manifest
     source: str
-    generated: bool = False
-    second: Manifest | None = None
+    auto_created: bool = False
+    second_render: Manifest | None = None
 
     @property
     def key(self) -> ObjectKey:
-        return key_of(self.manifest)
+        """The object's identity."""
+        return get_object_key(self.manifest)
 
     @property
     def version(self) -> str:
+        """The API version without the group."""
         return split_api_version(self.manifest["apiVersion"])[1]
 
 
 @dataclass(slots=True)
 class Bundle:
-    """A rendered add-on.
+    """A rendered add-on. The bundle of an uninstall has only delete hooks and a `footprint`.
 
-    ``commit`` is the commit its source was read at, ``revision`` what people call it: a chart's name and version, or a
-    short commit. ``digest`` is a keyed hash over objects and hooks; ``render_key`` one over everything that went into
-    the render. ``started`` names the calls of helm and kustomize that it took. ``connected`` tells that the chart could
-    ask the cluster, so that another cluster, or another time, may render something else. ``record_version`` is that of
-    the add-on's record, ``None`` when no other record would make another render. ``incomplete`` says why the chart had
-    to be rendered without the cluster that it asks, empty when it was not: what is not in such a bundle may still be in
-    the source. ``tests`` are the hooks that have no other event than that, and no part of the digest.
-
-    ``source_key`` is set for a chart that renders something else once it is installed, since it looks at the cluster or
-    at ``.Release.IsInstall``: a keyed hash over all else that went into the render.
-
-    ``install_key`` is set for a chart that looks at ``.Release.IsInstall``: a keyed hash over chart and values. With
-    ``stays_install`` it was taken over as an installation, and is rendered as one while that key stays.
-
-    That of an uninstall has no objects, the delete hooks of the applied version, and its ``footprint``; it is
-    ``incomplete`` when these hooks are not known.
+    Attributes:
+        revision: The chart name and version, or the short commit ID.
+        digest: A keyed hash of `objects` and `hooks`.
+        render_key: A keyed hash of all inputs of the render.
+        commands_run: The helm and kustomize commands that the render ran.
+        used_cluster: True if the chart could query the cluster, in which case another render may differ.
+        addon_resource_version: The resourceVersion of the Addon resource, if the render depends on it.
+        incomplete_reason: The reason why objects may be missing, if any. Either a chart that queries the cluster was
+            rendered offline, or the delete hooks of an uninstall are unknown.
+        test_hooks: The hooks whose only event is `test`.
+        source_key: A keyed hash of the render inputs other than the cluster state and `.Release.IsInstall`. Set only
+            for a chart that has hooks and uses either of those two inputs.
+        install_key: For a chart that uses `.Release.IsInstall`, a keyed hash of the chart and its values.
+        render_as_install: True if the chart was adopted as a first install. This lasts until `install_key` changes.
     """
 
     name: str
@@ -113,23 +116,26 @@ class Bundle:
     hooks: list[BundleObject] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     from_cache: bool = False
-    started: list[str] = field(default_factory=list)
-    connected: bool = False
-    record_version: str | None = None
-    incomplete: str = ""
-    tests: list[BundleObject] = field(default_factory=list)
+    commands_run: list[str] = field(default_factory=list)
+    used_cluster: bool = False
+    addon_resource_version: str | None = None
+    incomplete_reason: str = ""
+    test_hooks: list[BundleObject] = field(default_factory=list)
     source_key: str = ""
     install_key: str = ""
-    stays_install: bool = False
+    render_as_install: bool = False
     footprint: Footprint = field(default_factory=Footprint)
 
-    def manifests(self) -> list[Manifest]:
-        """All that was rendered, hooks too."""
-        return [item.manifest for item in [*self.objects, *self.hooks, *self.tests]] + self.footprint.confidential
+    def list_manifests(self) -> list[Manifest]:
+        """Return the manifests of all objects and hooks, and the `secret_objects` of the footprint."""
+        return [
+            item.manifest for item in [*self.objects, *self.hooks, *self.test_hooks]
+        ] + self.footprint.secret_objects
 
-    def is_render_of(self, digest: str, source_key: str) -> bool:
-        """Whether this is the same version of the add-on as the bundle that had these."""
+    def is_same_version(self, digest: str, source_key: str) -> bool:
+        """Return True if the digest or the source key identifies this version of the add-on."""
         return digest == self.digest or (bool(source_key) and source_key == self.source_key)
 
-    def keys(self) -> set[ObjectKey]:
+    def get_object_keys(self) -> set[ObjectKey]:
+        """Return the keys of the objects, without hooks."""
         return {item.key for item in self.objects}

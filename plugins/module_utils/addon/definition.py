@@ -1,8 +1,7 @@
-"""A definition file: one add-on as people write it down in git, checked and with its defaults.
+"""Parse and validate add-on definition files.
 
-Shapes are checked with ``DEFINITION_SCHEMA``; what a schema can't say is checked here. Every fault of a file is
-reported at once, each in one short clause that starts with the field. What stands in ``values``, ``valuesFrom`` and
-URLs is never repeated in a message: it may be a secret.
+Validation uses `DEFINITION_SCHEMA` and then the rules that a schema cannot express. One error lists all violations.
+Messages never include `values`, `valuesFrom` or URLs, which may contain secrets.
 """
 
 from __future__ import annotations
@@ -18,32 +17,45 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.errors import DefinitionError, DocumentError
-from ..common.text import dotted, kind_of
-from ..common.urls import chart_repository_fault, git_repository_fault
-from ..k8s.manifest.fieldpath import path_of_pointer, why_never_ignored
-from ..k8s.manifest.jsonpath import UNDERSTOOD, JsonPath
-from ..k8s.manifest.yaml import read_one, reads_as_text
-from .schema import DEFINITION_SCHEMA, DNS_LABEL
+from ..common.text import describe_type, format_field_path
+from ..common.urls import find_chart_url_problem, find_git_url_problem
+from ..k8s.manifest.fieldpath import get_ignore_path_error, parse_json_pointer
+from ..k8s.manifest.jsonpath import SUPPORTED_SYNTAX_HINT, JsonPath
+from ..k8s.manifest.yaml import is_plain_string, parse_single_document
+from .definition_schema import DEFINITION_SCHEMA, DNS_LABEL
 
 try:
     import jsonschema
-except ImportError:  # pragma: no cover  (the module's edge reports it)
+except ImportError:  # pragma: no cover  (the entry point reports the missing library)
     jsonschema = None  # type: ignore[assignment]
 
 DEFAULT_HOOK_TIMEOUT: int = DEFINITION_SCHEMA["properties"]["hookTimeout"]["default"]
 DEFAULT_WAIT: int = DEFINITION_SCHEMA["properties"]["wait"]["default"]
-LONGEST_RELEASE_NAME: int = DEFINITION_SCHEMA["properties"]["releaseName"]["maxLength"]
+MAX_RELEASE_NAME_LENGTH: int = DEFINITION_SCHEMA["properties"]["releaseName"]["maxLength"]
 
 _SOURCES = ("helm", "git")
-_SECONDS = frozenset({"wait", "hookTimeout"})
-_ECHOED = frozenset({"name", "namespace", "releaseName", "dependsOn", "helm.chart", "helm.version"})
-_TYPE_WORDS = {
-    "string": "text",
+_DURATION_FIELDS = frozenset({"wait", "hookTimeout"})
+_TYPE_NAMES = {
+    "string": "a string",
     "integer": "an integer",
     "number": "a number",
     "boolean": "true or false",
-    "object": "a mapping",
+    "object": "a map",
     "array": "a list",
+}
+# Only the values of these fields are safe to include in a message.
+_INVALID_NAME_MESSAGES = {
+    "name": "is not a valid DNS label (lowercase letters, digits and -)",
+    "namespace": "is not a valid DNS label (lowercase letters, digits and -)",
+    "dependsOn": "is not a valid add-on name (lowercase letters, digits and -)",
+    "releaseName": "is not a valid release name (lowercase letters, digits, - and .)",
+    "helm.chart": "is not a valid chart name",
+    "helm.version": "is not an exact version",
+}
+_PATTERN_MESSAGES = {
+    "git.revision": "expected a branch, tag or commit",
+    "ignore.pointers": "expected a JSON pointer such as /spec/replicas",
+    "mask.pointers": "expected a JSON pointer such as /data/token",
 }
 _NAME_LINE = re.compile(
     r"""^(?:name|[ {]*"name")[ ]*:[ ]*(["']?)([a-z0-9][-a-z0-9]*)\1\s*(?:[,#}].*)?$""", re.MULTILINE
@@ -52,7 +64,7 @@ _NAME_LINE = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class ChartSource:
-    """A chart in a chart repository (``https://``) or an OCI registry (``oci://``)."""
+    """A chart in a chart repository (`https://`) or an OCI registry (`oci://`)."""
 
     repo: str
     chart: str
@@ -62,7 +74,7 @@ class ChartSource:
 
 @dataclass(frozen=True, slots=True)
 class GitSource:
-    """A folder of the gitops repository, or of ``repo`` at ``revision``."""
+    """A directory in the GitOps repository, or in `repo` at `revision`."""
 
     path: str
     repo: str | None = None
@@ -71,12 +83,8 @@ class GitSource:
 
 
 @dataclass(frozen=True, slots=True)
-class Definition:
-    """One add-on. Times are seconds; ``values_from``, ``patches``, ``ignore``, ``mask`` and ``ready`` hold entries as
-    written.
-
-    :param written: the fields as they stand in the file, without ``name``.
-    """
+class AddonDefinition:
+    """A valid definition with defaults applied. Times are in seconds, and `raw_spec` is the file without `name`."""
 
     name: str
     title: str
@@ -102,56 +110,58 @@ class Definition:
     wait: int
     max_delete: int | None
     ready: tuple[dict[str, Any], ...]
-    written: dict[str, Any] = field(repr=False)
+    raw_spec: dict[str, Any] = field(repr=False)
 
     def to_spec(self) -> dict[str, Any]:
-        """What the ``spec`` of the Addon record mirrors: the fields as they were written, without ``name``."""
-        return copy.deepcopy(self.written)
+        """Return the `spec` of the Addon resource, which is a copy of `raw_spec`."""
+        return copy.deepcopy(self.raw_spec)
 
     @classmethod
-    def from_spec(cls, name: str, spec: Mapping[str, Any]) -> Definition:
-        """The definition that a record mirrors; fields that are none of a definition's (``syncRequest``) are ignored.
+    def from_spec(cls, name: str, spec: Mapping[str, Any]) -> AddonDefinition:
+        """Parse the `spec` of an Addon resource. Fields that only the resource has, such as `syncRequest`, are ignored.
 
-        :raises DefinitionError: the spec breaks a rule; the add-on is filled in.
+        Raises:
+            DefinitionError: The spec is not a valid definition.
         """
         known = {key: value for key, value in spec.items() if key in DEFINITION_SCHEMA["properties"]}
         try:
-            return _checked({**known, "name": name}, "spec of the record")
+            return _validate_and_build({**known, "name": name}, "spec of the Addon resource")
         except DefinitionError as error:
-            error.about(addon=name)
+            error.with_context(addon=name)
             raise
 
     def to_json(self) -> dict[str, Any]:
+        """Serialize the definition for the run directory."""
         return {"name": self.name, **self.to_spec()}
 
     @classmethod
-    def from_json(cls, value: Mapping[str, Any]) -> Definition:
-        """Of what ``to_json`` made, which is not checked again."""
+    def from_json(cls, value: Mapping[str, Any]) -> AddonDefinition:
+        """Restore a definition from the result of `to_json`, without validating it."""
         return _build(dict(value))
 
 
-def parse_definition(text: str, source: str) -> Definition:
-    """The definition in a file.
+def parse_definition(text: str, source: str) -> AddonDefinition:
+    """Parse and validate a definition file. `source` is its path, for messages.
 
-    :param source: path of the file, for messages.
-    :raises DefinitionError: the subject is the file (with the line, when it is not even YAML).
+    Raises:
+        DefinitionError: The file is not a valid definition.
     """
     try:
-        fields = read_one(text, source)
+        fields = parse_single_document(text, source)
     except DocumentError as error:
         raise DefinitionError(error.message, subject=error.subject, hint=error.hint) from error
     if not isinstance(fields, dict):
-        raise DefinitionError(f"expected a mapping of fields, got {kind_of(fields)}", subject=source)
-    return _checked(fields, source)
+        raise DefinitionError(f"expected a map, got {describe_type(fields)}", subject=source)
+    return _validate_and_build(fields, source)
 
 
-def claimed_name(text: str, source: str) -> str | None:
-    """The add-on that a file is about, also when the file is invalid: nobody may prune or take over what it runs.
+def extract_addon_name(text: str, source: str) -> str | None:
+    """Find the add-on's name in a file that may be invalid, so that the add-on's objects can be protected.
 
-    Best effort: the ``name`` of the document, or when it can't be read the first line that looks like it.
+    If the YAML cannot be parsed, the first line that looks like a `name` field is used.
     """
     try:
-        fields = read_one(text, source)
+        fields = parse_single_document(text, source)
     except DocumentError:
         fields = None
     name = fields.get("name") if isinstance(fields, dict) else None
@@ -161,30 +171,35 @@ def claimed_name(text: str, source: str) -> str | None:
     return name if valid else None
 
 
-def dependency_order(
-    definitions: Mapping[str, Definition], known: Collection[str] | None = None
+def sort_by_dependencies(
+    definitions: Mapping[str, AddonDefinition], other_addons: Collection[str] | None = None
 ) -> tuple[list[str], dict[str, DefinitionError]]:
-    """Names with dependencies first, alphabetical where the dependencies leave the choice.
+    """Sort add-ons so that dependencies come first, and otherwise alphabetically.
 
-    :param known: other add-ons that exist (records that are not part of this run), which may be depended on; without
-        it, what is depended on is taken to exist.
-    :return: the order of all definitions without an error, and the errors by name: members of a cycle, and add-ons
-        that depend on one that does not exist. What depends on these stays in the order; the caller skips it.
+    Args:
+        definitions: The definitions by name.
+        other_addons: Other existing add-ons that may be dependencies. If None, missing dependencies are not reported.
+
+    Returns:
+        The sorted names, and an error for each add-on that is part of a cycle or has a missing dependency. The sorted
+        names omit the add-ons that have an error, but include the add-ons that depend on them.
     """
     errors: dict[str, DefinitionError] = {}
-    existing = {*definitions, *(known or ())}
-    for name in sorted(definitions) if known is not None else ():
-        faults = [
-            _Fault("dependsOn", f"there is no add-on {wanted}", _did_you_mean(wanted, existing - {name}))
-            for wanted in definitions[name].depends_on
-            if wanted not in existing
+    existing = {*definitions, *(other_addons or ())}
+    for name in sorted(definitions) if other_addons is not None else ():
+        violations = [
+            _Violation("dependsOn", f"add-on {dependency} does not exist", _did_you_mean(dependency, existing - {name}))
+            for dependency in definitions[name].depends_on
+            if dependency not in existing
         ]
-        if faults:
-            errors[name] = _error_of(faults, addon=name)
+        if violations:
+            errors[name] = _build_error(violations, addon=name)
     while True:
         remaining = {
             name: sorted(
-                wanted for wanted in definitions[name].depends_on if wanted in definitions and wanted not in errors
+                dependency
+                for dependency in definitions[name].depends_on
+                if dependency in definitions and dependency not in errors
             )
             for name in sorted(definitions)
             if name not in errors
@@ -193,17 +208,17 @@ def dependency_order(
         try:
             sorter.prepare()
         except graphlib.CycleError as error:
-            # graphlib lists what comes before first; "a -> b" is to say that a depends on b.
+            # graphlib lists dependencies first, but in the message "a -> b" means that a depends on b.
             members = list(reversed(error.args[1]))[:-1]
             first = members.index(min(members))
             members = members[first:] + members[:first]
             path = " -> ".join([*members, members[0]])
-            errors |= {name: DefinitionError(f"dependsOn: a cycle: {path}", addon=name) for name in members}
+            errors |= {name: DefinitionError(f"dependsOn: dependency cycle: {path}", addon=name) for name in members}
             continue
-        return list(_alphabetical(sorter)), errors
+        return list(_sort_alphabetically(sorter)), errors
 
 
-def _alphabetical(sorter: graphlib.TopologicalSorter[str]) -> Iterator[str]:
+def _sort_alphabetically(sorter: graphlib.TopologicalSorter[str]) -> Iterator[str]:
     ready: list[str] = []
     while sorter.is_active():
         for name in sorter.get_ready():
@@ -214,8 +229,8 @@ def _alphabetical(sorter: graphlib.TopologicalSorter[str]) -> Iterator[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Fault:
-    """One thing that is wrong: the dotted path of the field, a clause, and what to do."""
+class _Violation:
+    """A validation error in the field at `path`."""
 
     path: str
     problem: str
@@ -225,27 +240,29 @@ class _Fault:
         return f"{self.path}: {self.problem}"
 
 
-def _error_of(faults: list[_Fault], *, subject: str = "", addon: str = "") -> DefinitionError:
-    match faults:
-        case [fault]:
-            return DefinitionError(str(fault), subject=subject, addon=addon, hint=fault.hint)
+def _build_error(violations: list[_Violation], *, subject: str = "", addon: str = "") -> DefinitionError:
+    match violations:
+        case [violation]:
+            return DefinitionError(str(violation), subject=subject, addon=addon, hint=violation.hint)
         case _:
-            clauses = (f"{fault} ({fault.hint})" if fault.hint else str(fault) for fault in faults)
+            clauses = (
+                f"{violation} ({violation.hint})" if violation.hint else str(violation) for violation in violations
+            )
             return DefinitionError("; ".join(clauses), subject=subject, addon=addon)
 
 
-def _checked(fields: dict[str, Any], source: str) -> Definition:
+def _validate_and_build(fields: dict[str, Any], source: str) -> AddonDefinition:
     fields = _without_nulls(fields)
-    faults = list(_schema_faults(fields))
-    if not faults:
-        faults = list(_rule_faults(fields))
-    if faults:
-        raise _error_of(faults, subject=source)
+    violations = list(_check_schema(fields))
+    if not violations:
+        violations = list(_check_rules(fields))
+    if violations:
+        raise _build_error(violations, subject=source)
     return _build(fields)
 
 
 def _without_nulls(fields: dict[str, Any]) -> dict[str, Any]:
-    """A field without a value (``values:`` with everything below commented out) is an absent one, as for Go."""
+    """Treat null fields as absent, as Go does. For example, `values:` is null if its content is commented out."""
     present = {key: value for key, value in fields.items() if value is not None}
     for source in _SOURCES:
         if isinstance(present.get(source), dict):
@@ -253,8 +270,7 @@ def _without_nulls(fields: dict[str, Any]) -> dict[str, Any]:
     return present
 
 
-def _build(fields: dict[str, Any]) -> Definition:
-    """A definition of fields that were checked."""
+def _build(fields: dict[str, Any]) -> AddonDefinition:
     name = fields["name"]
     source: ChartSource | GitSource
     if helm := fields.get("helm"):
@@ -262,7 +278,7 @@ def _build(fields: dict[str, Any]) -> Definition:
     else:
         git = fields["git"]
         source = GitSource(git["path"], git.get("repo"), git.get("revision"), tuple(git.get("valuesFiles", ())))
-    return Definition(
+    return AddonDefinition(
         name=name,
         title=fields.get("title", name),
         category=fields.get("category", ""),
@@ -287,26 +303,23 @@ def _build(fields: dict[str, Any]) -> Definition:
         wait=fields.get("wait", DEFAULT_WAIT),
         max_delete=fields.get("maxDelete"),
         ready=tuple(fields.get("ready", ())),
-        written={key: value for key, value in fields.items() if key != "name"},
+        raw_spec={key: value for key, value in fields.items() if key != "name"},
     )
 
 
-# -- shapes ------------------------------------------------------------------------------------------------------------
-
-
-def _schema_faults(fields: dict[str, Any]) -> Iterator[_Fault]:
+def _check_schema(fields: dict[str, Any]) -> Iterator[_Violation]:
     def order(error: jsonschema.ValidationError) -> tuple[bool, list[str]]:
-        """Unknown fields first: what is missing is often there under a wrong name."""
+        """Put unknown fields first, because a missing field is often a misspelled one."""
         return error.validator != "additionalProperties", [str(part) for part in error.absolute_path]
 
     for error in sorted(_validator().iter_errors(fields), key=order):
-        yield from _in_words(error)
+        yield from _convert_schema_error(error)
 
 
 @functools.cache
 def _validator() -> Any:
     def pattern(validator: Any, rule: str, value: Any, schema: Any) -> Iterator[jsonschema.ValidationError]:
-        # jsonschema searches, and Python's $ would let a line break at the end pass.
+        # jsonschema uses re.search, in which $ also matches before a trailing newline.
         if isinstance(value, str) and not re.fullmatch(rule, value):
             yield jsonschema.ValidationError("does not match")
 
@@ -314,9 +327,9 @@ def _validator() -> Any:
     return validators.extend(jsonschema.Draft202012Validator, {"pattern": pattern})(DEFINITION_SCHEMA)
 
 
-def _in_words(error: jsonschema.ValidationError) -> Iterator[_Fault]:
-    """jsonschema's error as clauses; its own text repeats the value, which may be a secret."""
-    path = dotted(error.absolute_path)
+def _convert_schema_error(error: jsonschema.ValidationError) -> Iterator[_Violation]:
+    """Convert a jsonschema error. The original message is not used, because it may contain a secret value."""
+    path = format_field_path(error.absolute_path)
     rule: Any = error.validator_value
     value: Any = error.instance
     schema: Any = error.schema
@@ -324,146 +337,133 @@ def _in_words(error: jsonschema.ValidationError) -> Iterator[_Fault]:
         case "additionalProperties":
             known = schema["properties"]
             for unknown in sorted(set(value) - set(known)):
-                yield _Fault(dotted([*error.absolute_path, unknown]), "unknown field", _did_you_mean(unknown, known))
+                yield _Violation(
+                    format_field_path([*error.absolute_path, unknown]), "unknown field", _did_you_mean(unknown, known)
+                )
         case "required":
-            # jsonschema reports each missing field by itself, and names it only in its text.
+            # jsonschema raises one error per missing field and names the field only in the message.
             missing = next(name for name in rule if error.message.startswith(repr(name)))
-            yield _Fault(dotted([*error.absolute_path, missing]), "missing, it has to be given")
+            yield _Violation(format_field_path([*error.absolute_path, missing]), "required field is missing")
         case "oneOf":
-            given = [source for source in _SOURCES if source in value]
-            yield _Fault(", ".join(given or _SOURCES), "give exactly one source")
+            sources = [source for source in _SOURCES if source in value]
+            yield _Violation(", ".join(sources or _SOURCES), "specify exactly one source")
         case "type":
-            unit = " (seconds)" if path in _SECONDS else ""
+            unit = " (seconds)" if path in _DURATION_FIELDS else ""
             hint = "quote the value" if rule == "string" and isinstance(value, (bool, int, float)) else ""
-            yield _Fault(path, f"expected {_TYPE_WORDS[rule]}{unit}, got {kind_of(value)}", hint)
+            yield _Violation(path, f"expected {_TYPE_NAMES[rule]}{unit}, got {describe_type(value)}", hint)
         case "pattern":
-            yield _Fault(path, f"{_echo(path, value)}{_PATTERN_WORDS.get(_field(path), 'is not valid here')}")
+            yield _Violation(path, _describe_pattern_mismatch(path, value))
         case "minimum":
-            yield _Fault(path, "may not be negative")
+            yield _Violation(path, "must not be negative")
         case "maximum":
-            yield _Fault(path, f"may not be more than {rule}")
+            yield _Violation(path, f"must be at most {rule}")
         case "maxLength":
-            yield _Fault(path, f"longer than {rule} characters")
+            yield _Violation(path, f"must be at most {rule} characters")
         case "maxItems":
-            yield _Fault(path, f"has more than {rule} entries")
+            yield _Violation(path, f"must have at most {rule} entries")
         case "minLength" | "minItems":
-            yield _Fault(path, "may not be empty")
-        case _:  # pragma: no cover  (no other keyword stands in the schema)
-            yield _Fault(path, "is not valid here")
+            yield _Violation(path, "must not be empty")
+        case _:  # pragma: no cover  (the schema uses no other keyword)
+            yield _Violation(path, "invalid value")
 
 
-_PATTERN_WORDS = {
-    "name": "is not a DNS label (lower case letters, digits and -)",
-    "namespace": "is not a DNS label (lower case letters, digits and -)",
-    "dependsOn": "is not the name of an add-on (lower case letters, digits and -)",
-    "releaseName": "is not a release name (lower case letters, digits, - and .)",
-    "helm.chart": "is not the name of a chart",
-    "helm.version": "is not an exact version",
-    "git.revision": "is not a branch, tag or commit",
-    "ignore.pointers": "is not a JSON pointer such as /spec/replicas",
-    "mask.pointers": "is not a JSON pointer such as /data/token",
-}
+def _describe_pattern_mismatch(path: str, value: str) -> str:
+    name = re.sub(r"\[[0-9]+\]", "", path)
+    if name in _INVALID_NAME_MESSAGES:
+        return f"{_echo(value)} {_INVALID_NAME_MESSAGES[name]}"
+    return _PATTERN_MESSAGES.get(name, "invalid value")
 
 
-def _field(path: str) -> str:
-    """``ignore[0].pointers[1]`` to ``ignore.pointers``."""
-    return re.sub(r"\[[0-9]+\]", "", path)
-
-
-def _echo(path: str, value: str) -> str:
-    return _shown(value) if _field(path) in _ECHOED else ""
-
-
-def _shown(value: str) -> str:
-    """A value as the beginning of a clause, if it is short and does nothing to a terminal."""
-    return f"{value} " if len(value) <= 63 and value.isprintable() else ""
+def _echo(value: str) -> str:
+    return value if 0 < len(value) <= 63 and value.isprintable() else "the value"
 
 
 def _did_you_mean(word: str, known: Collection[str]) -> str:
-    close = difflib.get_close_matches(word, sorted(known), n=1)
-    return f"did you mean {close[0]}?" if close else ""
+    matches = difflib.get_close_matches(word, sorted(known), n=1)
+    return f"did you mean {matches[0]}?" if matches else ""
 
 
-# -- rules between and beyond shapes -----------------------------------------------------------------------------------
-
-
-def _rule_faults(fields: dict[str, Any]) -> Iterator[_Fault]:
+def _check_rules(fields: dict[str, Any]) -> Iterator[_Violation]:
     name = fields["name"]
     for field_name in ("name", "releaseName"):
-        # Charts write it into labels without quotes, where it would be a number or a truth value.
-        if not reads_as_text(fields.get(field_name, "text")):
-            yield _Fault(
-                field_name, f"{fields[field_name]} is no text where YAML has it without quotes", "use another name"
+        # Charts use the name in unquoted label values, where it would become a number or a boolean.
+        if not is_plain_string(fields.get(field_name, "text")):
+            yield _Violation(
+                field_name, f"YAML does not parse unquoted {fields[field_name]} as a string", "use another name"
             )
     if "helm" in fields:
-        yield from _helm_faults(fields["helm"])
-        if "releaseName" not in fields and len(name) > LONGEST_RELEASE_NAME:
-            yield _Fault(
-                "releaseName", f"missing, and name is longer than the {LONGEST_RELEASE_NAME} characters of one"
+        yield from _check_helm(fields["helm"])
+        if "releaseName" not in fields and len(name) > MAX_RELEASE_NAME_LENGTH:
+            yield _Violation(
+                "releaseName", f'required because "name" is longer than {MAX_RELEASE_NAME_LENGTH} characters'
             )
     if "git" in fields:
-        yield from _git_faults(fields["git"])
-    for index, wanted in enumerate(fields.get("dependsOn", ())):
-        if wanted == name:
-            yield _Fault(f"dependsOn[{index}]", "an add-on can't depend on itself")
-        elif wanted in fields["dependsOn"][:index]:
-            yield _Fault(f"dependsOn[{index}]", f"{wanted} stands there twice")
+        yield from _check_git(fields["git"])
+    for index, dependency in enumerate(fields.get("dependsOn", ())):
+        if dependency == name:
+            yield _Violation(f"dependsOn[{index}]", "an add-on cannot depend on itself")
+        elif dependency in fields["dependsOn"][:index]:
+            yield _Violation(f"dependsOn[{index}]", f"duplicate dependency {dependency}")
     for index, entry in enumerate(fields.get("valuesFrom", ())):
-        yield from _exactly_one(entry, ("secret", "configMap"), f"valuesFrom[{index}]")
+        yield from _check_exactly_one(entry, ("secret", "configMap"), f"valuesFrom[{index}]")
     for index, entry in enumerate(fields.get("patches", ())):
-        yield from _exactly_one(entry, ("patch", "path"), f"patches[{index}]")
+        yield from _check_exactly_one(entry, ("patch", "path"), f"patches[{index}]")
         if "path" in entry:
-            yield from _path_faults(entry["path"], f"patches[{index}].path")
+            yield from _check_path(entry["path"], f"patches[{index}].path")
     for index, entry in enumerate(fields.get("ignore", ())):
-        for number, pointer in enumerate(entry["pointers"]):
-            if why := why_never_ignored(path_of_pointer(pointer)):
-                yield _Fault(f"ignore[{index}].pointers[{number}]", f"{_shown(pointer)}{why}")
+        for position, pointer in enumerate(entry["pointers"]):
+            if problem := get_ignore_path_error(parse_json_pointer(pointer)):
+                yield _Violation(f"ignore[{index}].pointers[{position}]", f"{_echo(pointer)} {problem}")
     for index, entry in enumerate(fields.get("ready", ())):
-        yield from _ready_faults(entry, f"ready[{index}]")
+        yield from _check_ready_rule(entry, f"ready[{index}]")
 
 
-def _helm_faults(helm: dict[str, Any]) -> Iterator[_Fault]:
-    if fault := chart_repository_fault(helm["repo"]):
-        yield _Fault("helm.repo", fault.problem, fault.hint)
-    yield from _values_files_faults(helm, "helm")
+def _check_helm(helm: dict[str, Any]) -> Iterator[_Violation]:
+    if problem := find_chart_url_problem(helm["repo"]):
+        yield _Violation("helm.repo", problem.message, problem.hint)
+    yield from _check_values_files(helm, "helm")
 
 
-def _git_faults(git: dict[str, Any]) -> Iterator[_Fault]:
-    yield from _path_faults(git["path"], "git.path")
-    yield from _values_files_faults(git, "git")
-    if "repo" in git and (fault := git_repository_fault(git["repo"])):
-        yield _Fault("git.repo", fault.problem, fault.hint)
+def _check_git(git: dict[str, Any]) -> Iterator[_Violation]:
+    yield from _check_path(git["path"], "git.path")
+    yield from _check_values_files(git, "git")
+    if "repo" in git and (problem := find_git_url_problem(git["repo"])):
+        yield _Violation("git.repo", problem.message, problem.hint)
 
 
-def _values_files_faults(source: dict[str, Any], path: str) -> Iterator[_Fault]:
+def _check_values_files(source: dict[str, Any], path: str) -> Iterator[_Violation]:
     for index, file in enumerate(source.get("valuesFiles", ())):
-        yield from _path_faults(file, f"{path}.valuesFiles[{index}]")
+        yield from _check_path(file, f"{path}.valuesFiles[{index}]")
 
 
-def _path_faults(value: str, path: str) -> Iterator[_Fault]:
+def _check_path(value: str, path: str) -> Iterator[_Violation]:
     if value.startswith("/"):
-        yield _Fault(path, "may not start with /, paths are relative to the repository")
+        yield _Violation(path, "must be a path relative to the repository")
     elif "\\" in value or not value.isprintable():
-        yield _Fault(path, "may not contain a backslash or control characters", "separate folders with /")
+        yield _Violation(path, "must not contain a backslash or control characters", "separate directories with /")
     elif ".." in value.split("/"):
-        yield _Fault(path, "may not lead out of the repository (..)")
+        yield _Violation(path, "must not contain a .. segment")
 
 
-def _exactly_one(entry: dict[str, Any], names: tuple[str, ...], path: str) -> Iterator[_Fault]:
+def _check_exactly_one(entry: dict[str, Any], names: tuple[str, ...], path: str) -> Iterator[_Violation]:
     if sum(name in entry for name in names) != 1:
-        yield _Fault(path, f"give exactly one of {', '.join(names[:-1])} and {names[-1]}")
+        yield _Violation(path, f"specify exactly one of the fields {', '.join(names[:-1])} and {names[-1]}")
 
 
-def _ready_faults(entry: dict[str, Any], path: str) -> Iterator[_Fault]:
-    yield from _exactly_one(entry, ("condition", "jsonPath", "wait"), path)
+def _check_ready_rule(entry: dict[str, Any], path: str) -> Iterator[_Violation]:
+    yield from _check_exactly_one(entry, ("condition", "jsonPath", "wait"), path)
     if entry["kind"] == "Secret" and not entry.get("group") and "wait" not in entry:
-        yield _Fault(f"{path}.kind", "Secrets are not read to find out whether they are ready")
+        yield _Violation(f"{path}.kind", "readiness rules cannot read Secrets")
     if "jsonPath" in entry:
         try:
             JsonPath.parse(entry["jsonPath"])
         except ValueError as error:
-            yield _Fault(f"{path}.jsonPath", f"{_shown(entry['jsonPath'])}is no path to a field: {error}", UNDERSTOOD)
+            yield _Violation(
+                f"{path}.jsonPath",
+                f"{_echo(entry['jsonPath'])} is not a valid JSONPath: {error}",
+                SUPPORTED_SYNTAX_HINT,
+            )
     if entry.get("wait"):
-        yield _Fault(f"{path}.wait", "only false has a meaning here")
+        yield _Violation(f"{path}.wait", "must be false")
     if "value" in entry and "jsonPath" not in entry:
-        yield _Fault(f"{path}.value", "only together with jsonPath")
+        yield _Violation(f"{path}.value", "requires jsonPath")

@@ -1,7 +1,4 @@
-"""An install, upgrade, adoption or uninstall that has begun and not ended: ``status.operation`` of a record.
-
-It is written before a hook starts and again when it ends, so that a run goes on where the last one stopped.
-"""
+"""The operation in progress, the approval and the sync history, as stored in the status of an Addon resource."""
 
 from __future__ import annotations
 
@@ -12,12 +9,12 @@ from typing import Any, Literal
 
 from ..k8s.manifest.objects import ObjectKey
 from .bundle import Bundle
-from .helm_hooks import Event
+from .helm_hooks import HookEvent
 
 OperationKind = Literal["", "install", "upgrade", "adopt", "delete", "test"]
-"""Empty for a resync and the repair of drift."""
+"""Empty for a sync that only corrects drift."""
 
-EVENTS: dict[OperationKind, tuple[Event, ...]] = {
+HOOK_EVENTS_BY_OPERATION: dict[OperationKind, tuple[HookEvent, ...]] = {
     "": (),
     "adopt": (),
     "install": ("pre-install", "post-install"),
@@ -27,18 +24,32 @@ EVENTS: dict[OperationKind, tuple[Event, ...]] = {
 }
 
 HookOutcome = Literal["Running", "Succeeded", "Failed"]
+HistoryEntry = dict[str, Any]
+"""An entry of `status.history`. It is written before the first change, so a killed run is listed too."""
+
+OUTCOME_STARTED = "Started"
+_MAX_HISTORY = 10
+_CI_SYSTEMS = (
+    ("AWX_PRIVATE_DATA_DIR", "AWX job {JOB_ID}"),
+    ("GITHUB_ACTIONS", "{GITHUB_ACTOR}, {GITHUB_SERVER_URL}/{GITHUB_REPOSITORY}/actions/runs/{GITHUB_RUN_ID}"),
+    ("GITLAB_CI", "{GITLAB_USER_LOGIN}, {CI_JOB_URL}"),
+    ("JENKINS_URL", "{BUILD_URL}"),
+)
+"""The environment variable that identifies each CI system, and the template that describes its job."""
 
 
 @dataclass(slots=True)
-class Attempt:
-    """One start of a hook.
+class HookAttempt:
+    """One attempt to run a hook.
 
-    ``token`` is also an annotation of the object, by which it is found again when nobody got to record its ``uid``.
-    ``since`` is a resourceVersion from which the object can be watched, ``ttl`` the seconds for which the cluster keeps
-    it when it has ended, negative for ever.
+    Attributes:
+        token: A value that is also set as an annotation on the hook object. The annotation identifies the object if
+            the run was killed before it saved `uid`.
+        since: The resourceVersion from which to watch the object.
+        ttl: The number of seconds for which the cluster keeps the finished object. Negative if there is no limit.
     """
 
-    event: Event
+    event: HookEvent
     identity: str
     key: ObjectKey
     token: str
@@ -51,34 +62,43 @@ class Attempt:
 
 @dataclass(slots=True)
 class Operation:
-    """``digest`` and ``source`` are those of its bundle; ``done`` are the events that are over, clean-up included."""
+    """An operation in progress. It is saved before and after each hook, so that the next run can resume it.
+
+    Attributes:
+        digest: The digest of the bundle.
+        source: The source key of the bundle.
+        done: The events whose hooks and cleanup have finished.
+    """
 
     kind: OperationKind
     digest: str
     source: str = ""
-    done: list[Event] = field(default_factory=list)
-    attempts: list[Attempt] = field(default_factory=list)
+    done: list[HookEvent] = field(default_factory=list)
+    attempts: list[HookAttempt] = field(default_factory=list)
 
-    def is_about(self, bundle: Bundle) -> bool:
-        return bundle.is_render_of(self.digest, self.source)
+    def matches_bundle(self, bundle: Bundle) -> bool:
+        """Return True if the operation was started for this version of the add-on."""
+        return bundle.is_same_version(self.digest, self.source)
 
-    def attempt(self, event: Event, identity: str) -> Attempt | None:
-        """The latest one of a hook."""
-        return next((one for one in self.attempts if (one.event, one.identity) == (event, identity)), None)
+    def find_attempt(self, event: HookEvent, identity: str) -> HookAttempt | None:
+        """Return the latest attempt to run a hook, or None."""
+        return next((item for item in self.attempts if (item.event, item.identity) == (event, identity)), None)
 
-    def succeeded(self, event: Event, identity: str) -> bool:
-        attempt = self.attempt(event, identity)
+    def has_succeeded(self, event: HookEvent, identity: str) -> bool:
+        """Return True if the latest attempt to run a hook succeeded."""
+        attempt = self.find_attempt(event, identity)
         return attempt is not None and attempt.outcome == "Succeeded"
 
-    def forget(self, event: Event, identity: str) -> None:
-        self.attempts = [one for one in self.attempts if (one.event, one.identity) != (event, identity)]
+    def remove_attempt(self, event: HookEvent, identity: str) -> None:
+        """Remove the attempt to run a hook, if there is one."""
+        self.attempts = [item for item in self.attempts if (item.event, item.identity) != (event, identity)]
 
 
 @dataclass(frozen=True, slots=True)
 class HookRun:
-    """How a hook ended. ``message`` and ``log``, the last lines of its containers, are masked."""
+    """The result of a hook. `log` contains the last log lines of its containers."""
 
-    event: Event
+    event: HookEvent
     key: ObjectKey
     outcome: HookOutcome
     started: str
@@ -86,8 +106,8 @@ class HookRun:
     message: str = ""
     log: list[str] = field(default_factory=list)
 
-    def facts(self) -> dict[str, Any]:
-        """As results and ``status.hookRuns`` tell it. Without the log: more people may read records than logs."""
+    def to_status(self) -> dict[str, Any]:
+        """Serialize the result for `status.hookRuns`. The log is omitted, because the status is widely readable."""
         return {
             "name": str(self.key),
             "event": self.event,
@@ -98,15 +118,15 @@ class HookRun:
         }
 
 
-# An approval at work: what a plan that somebody agreed to may do. ``status.approval`` of a record keeps it.
-
-
 @dataclass(frozen=True, slots=True)
 class Approval:
-    """``digest`` is that of the approved plan, ``source`` that of its bundle.
+    """The changes that a user approved.
 
-    ``effects`` are keyed hashes of all that the plan does (``effects.py``), none once it was carried out to the end.
-    ``request`` is the sync request that it answers, 0 for none.
+    Attributes:
+        digest: The digest of the approved plan.
+        source: The digest of that plan's bundle.
+        effects: Keyed hashes of the plan's effects (see `gates/effects.py`). Empty after the sync has completed.
+        request: The sync request that approved the plan, or 0.
     """
 
     digest: str = ""
@@ -115,53 +135,35 @@ class Approval:
     request: int = 0
 
 
-# ``status.history`` of a record: its last syncs, the newest first.
-#
-# An entry is written before the first change and completed at the end, so that a run that is killed leaves a trace.
+def add_history_entry(history: list[HistoryEntry], entry: HistoryEntry) -> list[HistoryEntry]:
+    """Return the history, newest first, with a new entry that replaces an earlier entry of the same run.
 
-
-Entry = dict[str, Any]
-
-STARTED = "Started"
-_ENTRIES = 10
-_JOBS = (
-    ("AWX_PRIVATE_DATA_DIR", "AWX job {JOB_ID}"),
-    ("GITHUB_ACTIONS", "{GITHUB_ACTOR}, {GITHUB_SERVER_URL}/{GITHUB_REPOSITORY}/actions/runs/{GITHUB_RUN_ID}"),
-    ("GITLAB_CI", "{GITLAB_USER_LOGIN}, {CI_JOB_URL}"),
-    ("JENKINS_URL", "{BUILD_URL}"),
-)
-"""The environment variable that tells a system, and how a job of it is named."""
-
-
-def with_entry(history: list[Entry], entry: Entry) -> list[Entry]:
-    """The history with this entry in front, in the place of one that its run wrote before.
-
-    A schedule tries a failed sync again every few minutes. That is counted in the entry of the first failure, and the
-    last success is never pushed out: it is what one goes back to.
+    Scheduled runs retry a failed sync every few minutes, so a repeated failure only increments `attempts`. The last
+    successful entry is always kept, because it is the rollback target.
     """
-    earlier = concluded([one for one in history if one.get("run") != entry["run"]])
-    if earlier and _repeats(entry, earlier[0]):
-        again = {"attempts": earlier[0].get("attempts", 1) + 1, "message": entry.get("message", "")}
-        return [earlier[0] | again, *earlier[1:]]
+    earlier = mark_interrupted([old for old in history if old.get("run") != entry["run"]])
+    if earlier and _is_repeated_failure(entry, earlier[0]):
+        retry = {"attempts": earlier[0].get("attempts", 1) + 1, "message": entry.get("message", "")}
+        return [earlier[0] | retry, *earlier[1:]]
     entries = [entry, *earlier]
-    success = next((index for index, one in enumerate(entries) if one.get("outcome") == "Synced"), 0)
-    return entries[:_ENTRIES] if success < _ENTRIES else [*entries[: _ENTRIES - 1], entries[success]]
+    success = next((index for index, item in enumerate(entries) if item.get("outcome") == "Synced"), 0)
+    return entries[:_MAX_HISTORY] if success < _MAX_HISTORY else [*entries[: _MAX_HISTORY - 1], entries[success]]
 
 
-def concluded(history: list[Entry]) -> list[Entry]:
-    """The entries of other runs as one sees them that has the lock: those that have not ended never will."""
-    return [one | {"outcome": "Interrupted"} if one.get("outcome") == STARTED else one for one in history]
+def mark_interrupted(history: list[HistoryEntry]) -> list[HistoryEntry]:
+    """Mark unfinished entries as interrupted. The caller holds the lock, so no earlier run is still active."""
+    return [old | {"outcome": "Interrupted"} if old.get("outcome") == OUTCOME_STARTED else old for old in history]
 
 
-def _repeats(entry: Entry, last: Entry) -> bool:
+def detect_ci_job(environment: Mapping[str, str]) -> str:
+    """Describe the AWX or CI job that has this environment, or return an empty string."""
+    for variable, template in _CI_SYSTEMS:
+        if variable in environment:
+            with suppress(KeyError):
+                return template.format_map(environment)
+    return ""
+
+
+def _is_repeated_failure(entry: HistoryEntry, last: HistoryEntry) -> bool:
     same = all(entry.get(name) == last.get(name) for name in ("outcome", "commit", "digest", "user"))
     return same and entry["outcome"] == "Error" and not entry.get("changes")
-
-
-def job_of(environment: Mapping[str, str]) -> str:
-    """The job of AWX or of a CI system that has this environment, empty for none."""
-    for mark, form in _JOBS:
-        if mark in environment:
-            with suppress(KeyError):
-                return form.format_map(environment)
-    return ""

@@ -1,105 +1,110 @@
-"""Rights that the acting identity lacks to carry out a plan, and how they are told: in a sentence, or as a table."""
+"""The RBAC permissions that a sync needs but does not have."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 
-from ..common.text import listed
+from ..common.text import format_list, format_table
 from ..k8s.manifest.objects import ObjectKey
 
-_IN_SENTENCE = 3
-_ROWS = 30
-_TOLD_PURPOSES = 2
-_HEADER = ("rights", "on", "namespace", "to")
-_GRANT = "Grant them, or act as an account that has them with addon_impersonate"
-_GRANT_ACCOUNT = "Grant them to that account"
+_MAX_IN_MESSAGE = 3
+_MAX_ROWS = 30
+_MAX_ACTIONS = 2
+_HEADER = ("verbs", "resource", "namespace", "needed to")
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Purpose:
-    """What needs a right: an action of the plan, or ``hook``, and the object that it is about."""
+class PlannedAction:
+    """An action that requires a permission. `action` is a plan action or `hook`."""
 
     action: str
     key: ObjectKey
 
     def __str__(self) -> str:
-        words = {"hook": "run hook", "blocked": "apply"}
-        return f"{words.get(self.action, self.action)} {self.key}"
+        verbs = {"hook": "run hook", "blocked": "apply"}
+        return f"{verbs.get(self.action, self.action)} {self.key}"
 
 
-@dataclass(slots=True)
-class MissingRight:
-    """Verbs on a resource (with its subresource, ``pods/log``) that all these purposes need; ``namespace`` is empty for
-    cluster-scoped kinds."""
+@dataclass(frozen=True, slots=True)
+class MissingPermission:
+    """The denied verbs on one resource. `namespace` is empty for cluster-scoped resources."""
 
     group: str
     resource: str
     namespace: str
     verbs: list[str]
-    purposes: list[Purpose]
+    needed_for: list[PlannedAction]
 
     @property
-    def kind(self) -> str:
-        """As ``kubectl auth can-i`` takes it: ``deployments.apps``, ``pods/log``."""
+    def qualified_resource(self) -> str:
+        """The resource with its group and subresource, such as `deployments.apps` or `pods/log`."""
         resource, slash, subresource = self.resource.partition("/")
         return f"{resource}{'.' if self.group else ''}{self.group}{slash}{subresource}"
 
     @property
-    def why(self) -> str:
-        return listed([str(purpose) for purpose in self.purposes], _TOLD_PURPOSES)
+    def message(self) -> str:
+        """A short list of the actions that need the permission."""
+        return format_list([str(action) for action in self.needed_for], _MAX_ACTIONS)
 
     def __str__(self) -> str:
-        where = f" in namespace {self.namespace}" if self.namespace else ""
-        return f"{', '.join(self.verbs)} {self.kind}{where} (to {self.why})"
+        scope = f" in namespace {self.namespace}" if self.namespace else ""
+        return f"{', '.join(self.verbs)} {self.qualified_resource}{scope} (to {self.message})"
 
 
-@dataclass(slots=True)
-class RightsReport:
-    """What an identity lacks; ``only_reads`` when a preview's is granted nothing at all of what would write.
+@dataclass(frozen=True, slots=True)
+class PermissionsReport:
+    """The permissions that a user or service account is missing.
 
-    ``impersonated`` says that it is not the caller but whom ``addon_impersonate`` names.
+    Attributes:
+        read_only: True in a preview by a user who has none of the required write permissions.
+        impersonated: True if `user` is the service account in `addon_impersonate`.
     """
 
     user: str = ""
-    missing: list[MissingRight] = field(default_factory=list)
-    only_reads: bool = False
+    missing: list[MissingPermission] = field(default_factory=list)
+    read_only: bool = False
     impersonated: bool = False
 
     @property
     def is_error(self) -> bool:
-        """Whether a sync would fail half-way; who may only look does not mean to sync."""
-        return bool(self.missing) and not self.only_reads
+        """True if a sync would fail. Missing permissions are expected in a read-only preview."""
+        return bool(self.missing) and not self.read_only
 
-    def sentence(self) -> str:
-        """Empty when nothing is missing."""
+    def format_message(self) -> str:
+        """Describe the first few missing permissions and the fix. Return an empty string if none are missing."""
         if not self.missing:
             return ""
-        most = 1 if self.only_reads else _IN_SENTENCE
-        told = "; ".join(map(str, self.missing[:most]))
-        more = f"; and {len(self.missing) - most} more" if len(self.missing) > most else ""
-        lacks = "has no right to write here, and a sync needs" if self.only_reads else "lacks rights that a sync needs:"
-        grant = _GRANT_ACCOUNT if self.impersonated else _GRANT
-        return f"{self.user} {lacks} {told}{more}. {grant}"
+        limit = 1 if self.read_only else _MAX_IN_MESSAGE
+        listed = "; ".join(map(str, self.missing[:limit]))
+        more = f"; and {len(self.missing) - limit} more" if len(self.missing) > limit else ""
+        problem = (
+            "has read-only access, but a sync needs these permissions" if self.read_only else "is missing permissions"
+        )
+        fix = (
+            " to that service account"
+            if self.impersonated
+            else ", or set addon_impersonate to a service account that has them"
+        )
+        return f"{self.user} {problem}: {listed}{more}. Grant them{fix}"
 
-    def rows(self) -> list[tuple[str, str, str, str]]:
-        """Verbs, kind, namespace and what needs it, of each missing right, as many as people read."""
+    def format_rows(self) -> list[tuple[str, str, str, str]]:
+        """Return the verbs, resource, namespace and actions of up to 30 missing permissions."""
         return [
-            (", ".join(right.verbs), right.kind, right.namespace or "-", right.why) for right in self.missing[:_ROWS]
+            (", ".join(missing.verbs), missing.qualified_resource, missing.namespace or "-", missing.message)
+            for missing in self.missing[:_MAX_ROWS]
         ]
 
-    def table(self) -> list[str]:
-        """The rows in columns, with a header; no lines when nothing is missing."""
-        rows = [_HEADER, *self.rows()]
-        widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADER))]
-        lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows]
-        more = [f"… {len(self.missing) - _ROWS} more"] if len(self.missing) > _ROWS else []
-        return [*lines, *more] if self.missing else []
+    def format_table(self) -> list[str]:
+        """Format the rows as a table with a header. Return no lines if no permissions are missing."""
+        more = [f"… {len(self.missing) - _MAX_ROWS} more"] if len(self.missing) > _MAX_ROWS else []
+        return [*format_table([_HEADER, *self.format_rows()]), *more] if self.missing else []
 
-    def keep_needed(self, actions: dict[ObjectKey, str]) -> None:
-        """Drop what is not needed any more, since the plan of an object became another one.
-
-        :param actions: of the plan as it is now, by object.
-        """
-        for right in self.missing:
-            right.purposes = [one for one in right.purposes if one.action in ("hook", actions.get(one.key))]
-        self.missing = [right for right in self.missing if right.purposes]
+    def only_needed(self, actions: Mapping[ObjectKey, str]) -> PermissionsReport:
+        """Return a copy with only the permissions that hooks or the planned `actions` need."""
+        missing = [
+            replace(permission, needed_for=needed)
+            for permission in self.missing
+            if (needed := [use for use in permission.needed_for if use.action in ("hook", actions.get(use.key))])
+        ]
+        return replace(self, missing=missing)

@@ -1,304 +1,438 @@
-"""The plan: per object, what applying a bundle would do to the live cluster, and how sure that is.
+"""The plan: the action that a sync takes for each object of an add-on.
 
-``changed`` and every diff that a module reports come from here, in check mode and in a real run alike.
+Plans are immutable. Every `changed` flag and diff that a module returns comes from a plan, with or without check mode.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+import hashlib
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Any, Literal
 
-from ..common.text import counted, listed
-from ..k8s.manifest.fieldpath import Path
+from ..common.codec import canonical_json
+from ..common.reasons import Code, Reason
+from ..common.text import format_count, format_list
+from ..k8s.manifest.fieldpath import FieldPath
 from ..k8s.manifest.objects import Manifest, ObjectKey
-from ..k8s.redact.redactor import Mask
-from ..k8s.ssa.diff import Difference, difference
-from ..k8s.ssa.ownership import Repair, SharedField, Takeover, YieldedField
+from ..k8s.ssa.diff import ObjectDiff
+from ..k8s.ssa.ownership import FieldTakeover, IgnoredField, ManagedFieldsRepair, SharedField
 from .bundle import UninstallReport
-from .helm_hooks import Event
-from .inventory import AppliedFacts, EntryState
+from .helm_hooks import HookEvent
+from .inventory import AppliedState, EntryState
 from .operation import Approval, OperationKind
-from .permissions import RightsReport
+from .permissions import PermissionsReport
+
+PLAN_SCHEMA_VERSION = 1
+"""The version of the plan JSON. It increases when a field is removed or changes its meaning."""
 
 Action = Literal["create", "update", "adopt", "replace", "prune", "keep", "unchanged", "blocked"]
-"""``adopt``: label and field ownership only. ``blocked``: the server refuses it, or the engine does."""
+"""`adopt` changes only the label and field ownership. `blocked` means that the object cannot be applied."""
 
 Verdict = Literal["proven", "verified", "simulated", "unknown"]
-"""``proven``: by what the inventory recorded. ``verified``: dry-run by the server. ``simulated``: its namespace or kind
-comes with the same run. ``unknown``: it could not be checked, ``reason`` says why; never counts as unchanged."""
+"""How an action was determined: from the inventory, by a server-side dry run, offline, or not at all."""
 
-Cascade = Literal["", "Background", "Foreground", "Orphan"]
-"""What the server does with an object's dependents when it is deleted, as in ``DeleteOptions.propagationPolicy``."""
+PropagationPolicy = Literal["", "Background", "Foreground", "Orphan"]
 
-CHANGES: frozenset[Action] = frozenset({"create", "update", "adopt", "replace", "prune"})
-APPLIES: frozenset[Action] = frozenset({"create", "update", "adopt", "replace"})
+Gate = Literal["", "preflight", "adoption", "review", "manual-sync", "uninstall"]
+"""The check that stops a plan."""
+
+ReplanCause = Literal[
+    "", "HooksRan", "AddonResourceChanged", "UninstallStarted", "ObjectsUnverified", "DependencyChanged"
+]
+
+APPLY_ACTIONS: frozenset[Action] = frozenset({"create", "update", "adopt", "replace"})
+CHANGE_ACTIONS: frozenset[Action] = APPLY_ACTIONS | {"prune"}
+
+_MAX_LAYER_LINES = 10
+_MAX_NAMES_PER_LAYER = 4
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
+class Origin:
+    """Where an object comes from.
+
+    Attributes:
+        source: The location in the source, such as `web/app.yaml, document 2`.
+        auto_created: True for the Namespace of `createNamespace`.
+        adoption_requested: True if the source has the adopt annotation on the object.
+        event: The event, if the object is a hook.
+    """
+
+    source: str = ""
+    auto_created: bool = False
+    adoption_requested: bool = False
+    event: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class LiveState:
+    """The live object at planning time.
+
+    Attributes:
+        owner: The add-on in the object's label. Empty if it has no label, and None if the object was not found.
+        fingerprint: A keyed hash of the object. The apply fails if the object has changed since planning.
+    """
+
+    uid: str = ""
+    owner: str | None = None
+    resource_version: str = ""
+    fingerprint: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ApplyRequest:
+    """The special handling of an object that cannot be applied exactly as rendered.
+
+    Attributes:
+        desired: The manifest to apply, if it differs from the rendered manifest in ignored or generated fields.
+        intermediate: A manifest to apply first, if one request cannot make the change.
+        cleared_fields: Defaulted fields to take ownership of first, so that the apply removes them.
+    """
+
+    desired: Manifest | None = None
+    intermediate: Manifest | None = None
+    cleared_fields: Sequence[FieldPath] = field(default_factory=list)
+
+
+@dataclass(frozen=True, slots=True)
+class OwnershipChanges:
+    """The effects of an apply on field ownership.
+
+    Attributes:
+        takeovers: Fields that the apply takes from other field managers.
+        contested_fields: The takeovers that an adoption must not make without the adopt annotation.
+        shared_fields: Fields that other field managers still own after an adoption.
+        migrated_managers: Previous field managers whose fields are migrated to the collection's field manager.
+        removed_fields: Fields that are removed because of that migration.
+    """
+
+    takeovers: Sequence[FieldTakeover] = field(default_factory=list)
+    contested_fields: Sequence[FieldTakeover] = field(default_factory=list)
+    shared_fields: Sequence[SharedField] = field(default_factory=list)
+    ignored_fields: Sequence[IgnoredField] = field(default_factory=list)
+    migrated_managers: Sequence[str] = field(default_factory=list)
+    removed_fields: Sequence[str] = field(default_factory=list)
+    repairs: Sequence[ManagedFieldsRepair] = field(default_factory=list)
+
+
+@dataclass(frozen=True, slots=True)
+class Blockers:
+    """The obstacles to a plain apply.
+
+    Attributes:
+        immutable_fields: The changed fields that the API server does not allow to change.
+        blocked_by: A dependency that is skipped because of an immutable field. The sync skips this object too.
+        webhook: The unavailable webhook configuration, or its backend, that the sync fixes first.
+        forbidden_action: The action that could not be checked because of a missing permission.
+    """
+
+    immutable_fields: Sequence[str] = field(default_factory=list)
+    blocked_by: ObjectKey | None = None
+    webhook: ObjectKey | None = None
+    forbidden_action: Action | None = None
+
+
+@dataclass(frozen=True)
 class PlanItem:
-    """What happens to one object.
+    """The action for one object.
 
-    ``before`` and ``after`` are masked YAML texts and ``patch`` the RFC 6902 operations between them, masked too.
-    ``owner`` is the add-on named by the live object's label, ``None`` when there is no live object. ``fingerprint`` is
-    a keyed hash of the live object: apply refuses an object whose fingerprint moved since the plan. ``facts`` is set
-    for unchanged objects, ``kept_as`` is the inventory state of kept ones.
-
-    ``body`` is what is sent instead of the bundle's object, ``None`` for just that: fields that are yielded, made up or
-    not taken by its kind differ. ``first`` is sent before it, where one request does not do. ``absorbs`` names the
-    managers whose fields become ours, ``removes`` the fields that go with that. ``clears`` are fields that nobody's
-    source has and that become ours before the body is sent, so that they go. ``shares`` and ``contested`` are about an
-    adoption: what others go on owning, and values of other programs that it would change. ``repairs`` is what is put
-    right in the managed fields, before all else. ``adoption_asked`` says that the source asks for this object by name,
-    whoever has it and whatever changes.
-
-    ``immutable`` names the fields that the server does not let change. With action ``replace`` the object is
-    deleted and made anew; ``cascade`` is the propagation policy of that deletion. ``held_by`` names the object that
-    can't be changed and that this one needs. ``in_the_way`` is the webhook configuration that refuses the object
-    for now, or who should answer it, which a sync changes or deletes before it comes to the object. ``forbidden``
-    is the action, as far as it is known, that could not be checked since a right is missing. ``layer`` counts from
-    1: what the object waits for is in the layers before. ``inputs`` are digests of what it was planned from:
-    ``source``, ``inventory`` and ``live``. ``event`` is set for a hook.
+    Attributes:
+        reason: The reason for the action or verdict, if it is not the ordinary one.
+        notes: Additional details that do not affect the action.
+        diff: The redacted diff.
+        propagation_policy: The policy for deleting the object, if it was planned to be pruned or replaced.
+        applied_state: The inventory data of an unchanged object.
+        kept_state: The inventory state of a kept object.
+        layer: The position in the apply order, starting at 1. Zero if the object is not applied.
+        input_digests: Keyed hashes of the inputs of the item: `source`, `inventory` and `live`.
     """
 
     key: ObjectKey
     version: str
     action: Action
     verdict: Verdict
-    reason: str = ""
-    source: str = ""
-    generated: bool = False
-    adoption_asked: bool = False
-    owner: str | None = None
-    uid: str = ""
-    resource_version: str = ""
-    fingerprint: str = ""
-    body: Manifest | None = None
-    first: Manifest | None = None
-    clears: list[Path] = field(default_factory=list)
-    takes_over: list[Takeover] = field(default_factory=list)
-    contested: list[Takeover] = field(default_factory=list)
-    shares: list[SharedField] = field(default_factory=list)
-    yields: list[YieldedField] = field(default_factory=list)
-    absorbs: list[str] = field(default_factory=list)
-    removes: list[str] = field(default_factory=list)
-    repairs: list[Repair] = field(default_factory=list)
-    warnings: list[str] = field(default_factory=list)
-    immutable: list[str] = field(default_factory=list)
-    cascade: Cascade = ""
-    held_by: str = ""
-    forbidden: Action | Literal[""] = ""
-    in_the_way: ObjectKey | None = None
+    reason: Reason | None = None
+    notes: Sequence[Reason] = field(default_factory=list)
+    warnings: Sequence[str] = field(default_factory=list)
+    origin: Origin = field(default_factory=Origin)
+    live: LiveState = field(default_factory=LiveState)
+    request: ApplyRequest = field(default_factory=ApplyRequest)
+    ownership: OwnershipChanges = field(default_factory=OwnershipChanges)
+    blockers: Blockers = field(default_factory=Blockers)
+    diff: ObjectDiff = field(default_factory=lambda: ObjectDiff("", "", []))
+    propagation_policy: PropagationPolicy = ""
+    applied_state: AppliedState | None = None
+    kept_state: EntryState = "stale"
     layer: int = 0
-    event: str = ""
-    before: str = ""
-    after: str = ""
-    patch: list[dict[str, Any]] = field(default_factory=list)
-    facts: AppliedFacts | None = None
-    kept_as: EntryState = "stale"
-    inputs: dict[str, str] = field(default_factory=dict)
-    digest: str = ""
+    input_digests: Mapping[str, str] = field(default_factory=dict)
+
+    def decide(self, action: Action, verdict: Verdict, reason: Reason | None = None) -> PlanItem:
+        """Return a copy with another action, verdict and reason."""
+        return replace(self, action=action, verdict=verdict, reason=reason)
+
+    def warn(self, *warnings: str) -> PlanItem:
+        """Return a copy with more warnings."""
+        return replace(self, warnings=[*self.warnings, *warnings]) if warnings else self
+
+    def format_diff(self, max_lines: int | None = None, max_characters: int | None = None) -> str:
+        """Return the unified diff, or an empty string if nothing visible changes."""
+        return self.diff.format_unified(self.header, max_lines, max_characters)
+
+    @property
+    def code(self) -> Code | None:
+        """The code of the reason, or else of the first note."""
+        return next((reason.code for reason in (self.reason, *self.notes) if reason), None)
+
+    @property
+    def message(self) -> str:
+        """The reason and the notes as text. For a blocked item, the reason comes last because it ends with a hint."""
+        reasons = (*self.notes, self.reason) if self.action == "blocked" else (self.reason, *self.notes)
+        return "; ".join(str(reason) for reason in reasons if reason)
 
     @property
     def header(self) -> str:
-        return f"{self.key} ({self.deed}, {self.verdict})"
+        """The title of the item in a diff, such as `Deployment web/api (update, verified)`."""
+        return f"{self.key} ({self.action_label}, {self.verdict})"
 
     @property
-    def deed(self) -> str:
-        """The action; for a hook that can run, its event."""
-        return f"{self.event} hook" if self.event and self.action == "create" else self.action
-
-    def show(self, before: Manifest | None, after: Manifest | None, mask: Mask) -> None:
-        """Put the difference between two states of the object, if there is one, into the item, masked."""
-        shown = difference(before, after, mask)
-        if shown.changed:
-            self.before, self.after, self.patch = shown.before, shown.after, shown.patch
-
-    def unified(self, limit_lines: int | None = None, limit_characters: int | None = None) -> str:
-        """The masked unified diff, empty when nothing is shown to change; what was cut is said in its last line."""
-        return Difference(self.before, self.after, self.patch).unified(self.header, limit_lines, limit_characters)
+    def action_label(self) -> str:
+        """The action, or the event of a hook that can run."""
+        return f"{self.origin.event} hook" if self.origin.event and self.action == "create" else self.action
 
     @property
-    def foreign(self) -> bool:
-        """The object lives and no label of this product claims it."""
-        return self.owner == ""
+    def intent(self) -> list[Any]:
+        """The action and its effects on field ownership, as a JSON value for hashing."""
+        ownership = self.ownership
+        return [
+            self.key.to_json(),
+            self.version,
+            self.action,
+            ownership.migrated_managers,
+            ownership.removed_fields,
+            [[repair.manager, repair.api_version] for repair in ownership.repairs],
+            [[ignored.field, ignored.manager] for ignored in ownership.ignored_fields],
+        ]
+
+    @cached_property
+    def digest(self) -> str:
+        """A digest of the intent and the inputs. Hooks omit the intent, because hook names may be generated."""
+        return _digest(dict(self.input_digests) if self.origin.event else [*self.intent, dict(self.input_digests)])
 
     @property
-    def managed(self) -> bool:
-        """The source has this object and the inventory keeps it; not so a namespace that somebody else made."""
+    def is_unowned(self) -> bool:
+        """True if the object exists and belongs to no add-on."""
+        return self.live.owner == ""
+
+    @property
+    def is_managed(self) -> bool:
+        """True if the object is in the source and belongs in the inventory.
+
+        A namespace that already existed before `createNamespace` could create it is not managed.
+        """
         if self.action in ("prune", "keep", "blocked"):
             return False
-        return not (self.generated and self.action == "unchanged" and self.facts is None)
+        return not (self.origin.auto_created and self.action == "unchanged" and self.applied_state is None)
 
     @property
     def completed(self) -> bool:
-        """A Job that the source has as it was applied, and that did its work; it may be gone since."""
-        return self.facts is not None and self.facts.completed
+        """True for an unchanged Job that has completed, even if it no longer exists."""
+        return self.applied_state is not None and self.applied_state.completed
 
     @property
     def pending(self) -> bool:
-        """Whether a sync would change the object, or can't tell."""
-        return self.action in CHANGES or self.doubtful
+        """True if a sync changes the object, or might."""
+        return self.action in CHANGE_ACTIONS or self.is_uncertain
 
     @property
-    def doubtful(self) -> bool:
-        """Whether a sync may do something else with the object than the plan says."""
-        return not self.settled or (self.verdict == "simulated" and self.action != "keep")
+    def is_uncertain(self) -> bool:
+        """True if the action that a sync takes may differ from the planned action."""
+        return not self.is_resolved or (self.verdict == "simulated" and self.action != "keep")
 
     @property
-    def settled(self) -> bool:
-        """Whether this item may be carried out, or left alone, as it stands; what is kept always may."""
+    def is_resolved(self) -> bool:
+        """True if the action is known and possible."""
         return self.action == "keep" or (self.action != "blocked" and self.verdict != "unknown")
 
     @property
-    def left_out(self) -> bool:
-        """Blocked for itself: it can't be changed in place, or needs what can't. The rest is carried out without it."""
-        return self.action == "blocked" and bool(self.immutable or self.held_by)
+    def is_skipped(self) -> bool:
+        """True if an immutable field blocks only this object, and the rest of the plan is still applied."""
+        return self.action == "blocked" and bool(self.blockers.immutable_fields or self.blockers.blocked_by)
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True)
+class ObjectReason:
+    """An object with the reason why it is kept, blocked or removed from the inventory."""
+
+    key: ObjectKey
+    reason: Reason
+
+
+@dataclass(frozen=True, slots=True)
 class HookPlan:
-    """``due`` are the hooks of the operation that have not succeeded yet, in their order.
+    """The hooks of an operation.
 
-    ``events`` are those that are not over; all that is left of one may be to clean up. ``skipped`` are the hooks that
-    would be due without ``skipHooks``.
+    Attributes:
+        events: The unfinished events. An event without pending hooks may still need cleanup.
+        pending: The hooks that have not succeeded yet, in execution order.
+        skipped: The hooks that would be pending without `skipHooks`.
     """
 
     operation: OperationKind = ""
-    events: list[Event] = field(default_factory=list)
-    due: list[PlanItem] = field(default_factory=list)
-    skipped: list[ObjectKey] = field(default_factory=list)
+    events: Sequence[HookEvent] = field(default_factory=list)
+    pending: Sequence[PlanItem] = field(default_factory=list)
+    skipped: Sequence[ObjectKey] = field(default_factory=list)
 
-    def event(self, moment: Literal["pre", "post"]) -> Event | Literal[""]:
-        """The one before or after the objects, empty when nothing is to be done there."""
-        return next((event for event in self.events if event.startswith(moment)), "")
+    def find_event(self, phase: Literal["pre", "post"]) -> HookEvent | Literal[""]:
+        """Return the unfinished event before or after the apply, or an empty string."""
+        return next((event for event in self.events if event.startswith(phase)), "")
 
     @property
     def warnings(self) -> list[str]:
-        names = listed([str(key) for key in self.skipped], 3)
-        return [f"skipHooks leaves out {names}: what they would make or check is missing"] if self.skipped else []
+        """A warning about the skipped hooks, if there are any."""
+        names = format_list([str(key) for key in self.skipped], 3)
+        return [f"skipHooks is set, so these hooks do not run: {names}"] if self.skipped else []
 
 
-Gate = Literal["", "refused", "adoption", "review", "manual-sync", "uninstall"]
-"""What holds a plan back: ``refused`` and ``review`` end as Error, ``adoption`` and ``uninstall`` as Blocked,
-``manual-sync`` as OutOfSync."""
+@dataclass(frozen=True, slots=True)
+class GateResult:
+    """The decision of the gates.
+
+    Attributes:
+        name: The gate that stops the plan, or empty if the plan may be applied.
+        approval: The approval under which the plan is applied, if it needs one.
+        sync_request: The value of `spec.syncRequest` that a successful sync completes.
+    """
+
+    name: Gate = ""
+    reason: Reason | None = None
+    approval: Approval | None = None
+    sync_request: int = 0
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True)
 class Plan:
     """The plan of one add-on.
 
-    ``bundle_digest`` is the digest of the bundle it was made for, ``digest`` one over the whole plan. ``comparable`` is
-    false when it was made with a random key, so that its digests mean nothing outside this run. ``record_version`` is
-    the resourceVersion of the record it was planned on. ``gone`` lists inventory entries whose object does not exist,
-    or is not this add-on's, any more; ``notes`` say why where that is no matter of course. ``unknown`` tells of
-    which kinds there may be objects of an add-on without a record that could not be looked for, and why. ``gate`` holds
-    it back, ``gate_reason`` says why. ``rights`` are those that are missing to carry it out.
-
-    ``approval`` is what it is carried out under, if it needs one, and ``sync_request`` the record's counter when it was
-    judged. Of a plan that was made anew, ``first`` is what the run's first one would have done.
-    ``uninstall`` is set when the plan is that of an uninstall.
+    Attributes:
+        addon_resource_version: The resourceVersion of the Addon resource at planning time.
+        missing_objects: Inventory entries whose objects no longer exist or no longer belong to the add-on.
+        released: The reason for each entry in `missing_objects`, except for objects that were deleted.
+        unlisted_kinds: The kinds that could not be searched after the Addon resource was lost.
+        initial_approval: In a recomputed plan, the effects of the run's first plan.
+        uninstall: Set if the plan is an uninstall.
     """
 
     name: str
     bundle_digest: str
-    record_version: str
-    comparable: bool
-    items: list[PlanItem] = field(default_factory=list)
-    gone: list[ObjectKey] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
-    unknown: list[str] = field(default_factory=list)
-    digest: str = ""
-    gate: Gate = ""
-    gate_reason: str = ""
-    approval: Approval | None = None
-    first: Approval | None = None
-    sync_request: int = 0
-    replan_reason: str = ""
-    uninstall: UninstallReport | None = None
-    rights: RightsReport = field(default_factory=RightsReport)
+    addon_resource_version: str
+    items: Sequence[PlanItem] = field(default_factory=list)
+    missing_objects: Sequence[ObjectKey] = field(default_factory=list)
+    released: Sequence[ObjectReason] = field(default_factory=list)
+    unlisted_kinds: Sequence[str] = field(default_factory=list)
     hooks: HookPlan = field(default_factory=HookPlan)
+    missing_permissions: PermissionsReport = field(default_factory=PermissionsReport)
+    gate: GateResult = field(default_factory=GateResult)
+    initial_approval: Approval | None = None
+    replan_cause: ReplanCause = ""
+    uninstall: UninstallReport | None = None
 
-    def with_action(self, *actions: Action) -> list[PlanItem]:
+    def map_items(self, function: Callable[[PlanItem], PlanItem]) -> Plan:
+        """Return a copy in which each item is replaced by the function's result. Hooks are not included."""
+        return replace(self, items=[function(item) for item in self.items])
+
+    def filter_by_action(self, *actions: Action) -> list[PlanItem]:
+        """Return the items that have one of these actions."""
         return [item for item in self.items if item.action in actions]
+
+    def count_by_action(self) -> dict[str, int]:
+        """Count the items as `count_actions` does."""
+        return count_actions(self.items)
+
+    @cached_property
+    def digest(self) -> str:
+        """The digest that an approval refers to. Object statuses and messages do not affect the digest."""
+        items = sorted(item.digest for item in (*self.items, *self.hooks.pending))
+        missing = sorted(key.to_json() for key in self.missing_objects)
+        return _digest([self.name, self.bundle_digest, items, missing, bool(self.uninstall)])
 
     @property
     def changes(self) -> list[PlanItem]:
-        return [item for item in self.items if item.action in CHANGES]
+        """The items that write or delete an object."""
+        return self.filter_by_action(*CHANGE_ACTIONS)
 
     @property
-    def acts(self) -> bool:
-        """Whether there is something in it to agree to."""
-        return bool(self.changes or self.hooks.due or self.uninstall)
+    def kept(self) -> list[ObjectReason]:
+        """The objects that were removed from the source but are not pruned."""
+        return [ObjectReason(item.key, item.reason) for item in self.filter_by_action("keep") if item.reason]
 
     @property
-    def unsettled(self) -> list[PlanItem]:
-        return [item for item in (*self.items, *self.hooks.due) if not item.settled]
-
-    @property
-    def refusing(self) -> list[PlanItem]:
-        """What has nothing of the plan carried out: it can't be applied at all, or could not be checked."""
-        return [item for item in self.unsettled if not item.left_out]
-
-    @property
-    def left_out_reason(self) -> str:
-        """Why the add-on is not as its source says when all else is applied; empty when nothing is left out."""
-        left_out = sorted((item for item in self.items if item.left_out), key=lambda item: bool(item.held_by))
-        if not left_out:
-            return ""
-        more = f" (and {len(left_out) - 1} more left out)" if len(left_out) > 1 else ""
-        return f"{left_out[0].key}: {left_out[0].reason}{more}"
+    def has_actions(self) -> bool:
+        """True if the plan contains anything to approve."""
+        return bool(self.changes or self.hooks.pending or self.uninstall)
 
     @property
     def pending(self) -> bool:
-        """Whether a sync would do something, or can't tell."""
+        """True if a sync changes something, or might."""
         return bool(self.uninstall or self.hooks.events) or any(item.pending for item in self.items)
 
-    def counts(self) -> dict[str, int]:
-        return count_actions(self.items)
+    @property
+    def unresolved_items(self) -> list[PlanItem]:
+        """The items and hooks that are blocked or could not be checked."""
+        return [item for item in (*self.items, *self.hooks.pending) if not item.is_resolved]
+
+    @property
+    def blocking_items(self) -> list[PlanItem]:
+        """The unresolved items that stop the whole plan."""
+        return [item for item in self.unresolved_items if not item.is_skipped]
+
+    @property
+    def skipped_reason(self) -> Reason | None:
+        """The reason why the add-on still differs from its source after the sync, if objects are skipped."""
+        skipped = sorted((item for item in self.items if item.is_skipped), key=lambda i: bool(i.blockers.blocked_by))
+        if not skipped:
+            return None
+        more = f" (and {len(skipped) - 1} more skipped)" if len(skipped) > 1 else ""
+        return Reason(Code.OBJECTS_SKIPPED, object=skipped[0].key, detail=f"{skipped[0].message}{more}")
 
 
 def count_simulated(items: Iterable[PlanItem]) -> int:
-    return sum(1 for item in items if item.verdict == "simulated")
+    """Count the items that were checked offline."""
+    return sum(item.verdict == "simulated" for item in items)
 
 
 def count_actions(items: Iterable[PlanItem]) -> dict[str, int]:
-    """How many items there are per action, and how many are unknown; actions that do not occur are left out."""
-    counts: dict[str, int] = {}
+    """Count the items per action, omitting zero counts. Items that could not be checked also count as `unknown`."""
+    counts: Counter[str] = Counter()
     for item in items:
-        counts[item.action] = counts.get(item.action, 0) + 1
-        if item.verdict == "unknown":
-            counts["unknown"] = counts.get("unknown", 0) + 1
-    return counts
+        counts.update([item.action, "unknown"] if item.verdict == "unknown" else [item.action])
+    return dict(counts)
 
 
-# The layers of a plan in words: which objects are applied one after the other, and which at the same time.
-
-
-_LAYERS = 10
-_NAMES = 4
-
-
-def layers_of(items: Iterable[PlanItem]) -> dict[int, list[ObjectKey]]:
-    """The objects of each layer in order; those that a run does not apply are in none."""
-    found: dict[int, list[ObjectKey]] = {}
+def group_by_layer(items: Iterable[PlanItem]) -> dict[int, list[ObjectKey]]:
+    """Group the applied objects by layer, in apply order."""
+    layers: dict[int, list[ObjectKey]] = {}
     for item in sorted((item for item in items if item.layer), key=lambda item: (item.layer, item.key)):
-        found.setdefault(item.layer, []).append(item.key)
-    return found
+        layers.setdefault(item.layer, []).append(item.key)
+    return layers
 
 
-def layer_lines(items: Iterable[PlanItem], show: Callable[[ObjectKey], str] = str) -> list[str]:
-    """A line per layer, such as ``layer 2: Deployment web/api, Deployment web/worker and 3 more``, at most ten.
-
-    :param show: writes an object.
-    """
-    layers = layers_of(items)
-    lines = [f"layer {number}: {listed([show(key) for key in keys], _NAMES)}" for number, keys in layers.items()]
-    left = list(layers.values())[_LAYERS - 1 :]
-    if len(left) <= 1:
+def format_layers(items: Iterable[PlanItem], format_key: Callable[[ObjectKey], str] = str) -> list[str]:
+    """Return up to ten lines such as `layer 2: Deployment web/api, Deployment web/worker and 3 more`."""
+    layers = group_by_layer(items)
+    lines = [
+        f"layer {number}: {format_list([format_key(key) for key in keys], _MAX_NAMES_PER_LAYER)}"
+        for number, keys in layers.items()
+    ]
+    omitted = list(layers.values())[_MAX_LAYER_LINES - 1 :]
+    if len(omitted) <= 1:
         return lines
-    return [*lines[: _LAYERS - 1], f"then {counted(len(left), 'more layer')} with {sum(map(len, left))} objects"]
+    summary = f"then {format_count(len(omitted), 'more layer')} with {sum(map(len, omitted))} objects"
+    return [*lines[: _MAX_LAYER_LINES - 1], summary]
 
 
-SCHEMA_VERSION = 1
-"""Goes up when something that a program may rely on goes or changes its meaning; fields may come without that."""
+def _digest(value: Any) -> str:
+    # No key is needed: everything that derives from object content is already a keyed hash.
+    return hashlib.sha256(canonical_json(value)).hexdigest()[:32]

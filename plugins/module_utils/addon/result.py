@@ -1,86 +1,108 @@
-"""The outcome of one add-on in one run: what every step adds to, and all that the summary reads."""
+"""The result of one add-on in one run. Each step updates the result, and the summary reports it."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from typing import Literal
 
+from ..common.errors import AddonError
+from ..common.reasons import Code, Reason
 from ..k8s.manifest.objects import ObjectKey
-from .inventory import AppliedFacts
+from .inventory import AppliedState
 from .operation import HookRun
-from .permissions import RightsReport
-from .plan import Plan
-
-Phase = Literal["Pending", "Synced", "OutOfSync", "Blocked", "Error", "Suspended"]
-
-
-@dataclass(frozen=True, slots=True)
-class ObjectResult:
-    """An object with what became of it, or why it stays."""
-
-    key: ObjectKey
-    reason: str = ""
+from .permissions import PermissionsReport
+from .plan import ObjectReason, Plan
+from .status import Phase
 
 
 @dataclass(frozen=True, slots=True)
 class AppliedObject:
+    """An object that this run wrote."""
+
     key: ObjectKey
     version: str
     action: str
-    facts: AppliedFacts
+    applied_state: AppliedState
 
 
 @dataclass(slots=True)
-class Outcome:
-    """One add-on's share of a run.
+class AddonResult:
+    """The progress and outcome of one add-on.
 
-    ``phase`` is empty until something decided it. ``skipped`` says why nothing was done. ``pending`` tells that
-    changes wait at the end of the run (all of them in check mode). ``unready`` says what was not ready in time,
-    although the add-on went on; ``completed`` are the Jobs that were seen to have done their work; ``held_back`` are
-    the objects that were not applied since they wait for others, with the reason. ``unrecorded`` holds what could not
-    be written to the record or released: it fails the summary, since ``end`` and ``release`` never fail themselves.
-    ``notes`` tell what the inventory lets go of, and why. ``digest`` is what an approval of its changes has to name.
+    Attributes:
+        phase: Empty until a step decides it.
+        skip_reason: Set if a dependency failed.
+        pending: True if changes remain at the end of the run.
+        digest: The digest that an approval of the pending changes must name.
+        write_ahead_done: True once the inventory includes the objects that this run creates.
+        not_ready_message: The readiness timeout message, if the sync continued to prune after the timeout.
+        pod_logs: The last log lines of pods that are not ready. They are never written to the status.
+        blocked: The objects that were not applied because a dependency failed or was not ready.
+        released: The objects that were removed from the inventory without being deleted.
+        finalize_error: A failure to write the status or release the lock. It fails the run in the summary.
     """
 
     name: str
     phase: Phase | Literal[""] = ""
+    code: Code | None = None
     message: str = ""
-    error: str = ""
-    skipped: str = ""
-    dropped: bool = False
+    skip_reason: Reason | None = None
+    resource_deleted: bool = False
     pending: bool = False
     digest: str = ""
-    unknown: int = 0
     locked: bool = False
-    inventory_ahead: bool = False
+    write_ahead_done: bool = False
     healthy: bool | None = None
-    unready: str = ""
-    planned: dict[str, int] = field(default_factory=dict)
+    not_ready_message: str = ""
+    pod_logs: list[str] = field(default_factory=list)
+    planned_counts: dict[str, int] = field(default_factory=dict)
     applied: list[AppliedObject] = field(default_factory=list)
     hooks: list[HookRun] = field(default_factory=list)
-    completed: list[ObjectKey] = field(default_factory=list)
-    held_back: list[ObjectResult] = field(default_factory=list)
-    pruned: list[ObjectResult] = field(default_factory=list)
-    gone: list[ObjectKey] = field(default_factory=list)
-    kept: list[ObjectResult] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
-    unrecorded: str = ""
-    rights: RightsReport = field(default_factory=RightsReport)
+    completed_jobs: list[ObjectKey] = field(default_factory=list)
+    blocked: list[ObjectReason] = field(default_factory=list)
+    pruned: list[ObjectKey] = field(default_factory=list)
+    missing_objects: list[ObjectKey] = field(default_factory=list)
+    kept: list[ObjectReason] = field(default_factory=list)
+    released: list[ObjectReason] = field(default_factory=list)
+    finalize_error: str = ""
+    missing_permissions: PermissionsReport = field(default_factory=PermissionsReport)
+
+    @property
+    def error(self) -> str:
+        """The message if the add-on failed, or else an empty string."""
+        return self.message if self.phase == "Error" else ""
 
     @property
     def changed(self) -> bool:
-        """Whether an object of the add-on was written or deleted, or a hook ran."""
+        """True if the run wrote or deleted an object, or ran a hook."""
         return bool(self.applied or self.pruned or self.hooks)
 
-    def note_plan(self, plan: Plan) -> None:
-        """Take over what a plan says of the add-on: counts, what is kept and why, whether changes are pending."""
-        self.planned = plan.counts()
-        self.unknown = self.planned.get("unknown", 0)
-        self.kept = [ObjectResult(item.key, item.reason) for item in plan.with_action("keep")]
-        self.notes = list(plan.notes)
+    @property
+    def unknown_count(self) -> int:
+        """The number of objects that could not be checked."""
+        return self.planned_counts.get("unknown", 0)
+
+    def set_phase(self, phase: Phase | Literal[""], code: Code, message: str) -> None:
+        """Set the phase with its reason. The add-on's name is removed from the start of an error message."""
+        self.phase, self.code, self.message = phase, code, message.removeprefix(f"add-on {self.name}: ")
+
+    def set_reason(self, phase: Phase | Literal[""], reason: Reason | AddonError) -> None:
+        """Set the phase from a reason or an error."""
+        self.set_phase(phase, reason.code, str(reason))
+
+    def set_finalize_error(self, error: AddonError) -> None:
+        """Save a failure to write the status or to release the lock."""
+        self.finalize_error = str(error).removeprefix(f"add-on {self.name}: ")
+
+    def update_from_plan(self, plan: Plan) -> None:
+        """Copy the counts, kept objects, digest and missing permissions of a plan."""
+        self.planned_counts = plan.count_by_action()
+        self.kept = plan.kept
+        self.released = list(plan.released)
         self.pending = plan.pending
         self.digest = plan.digest
-        self.rights = plan.rights
+        self.missing_permissions = plan.missing_permissions
 
-    def count(self, action: str) -> int:
-        return sum(1 for item in self.applied if item.action == action)
+    def count_applied(self, action: str) -> int:
+        """Count the objects that were applied with this action."""
+        return sum(applied.action == action for applied in self.applied)

@@ -1,1 +1,1 @@
-"""Building blocks that know nothing about Kubernetes or add-ons."""
+"""Building blocks that do not depend on Kubernetes or add-ons."""

@@ -1,7 +1,7 @@
-"""What a run may leave on this machine for the next one: charts, renders, clones. Never more than an optimisation.
+"""Local cache for charts, renders and git clones. The cache affects only speed, never results.
 
-The folder belongs to one user alone. Entries are written beside and renamed, with a checksum, so that two runs at once
-and a run that was killed leave whole entries or none; locks are for what is more than one file.
+The cache directory is private to one user. Entries have a checksum and are written atomically, so concurrent or
+killed runs never leave a partial entry. Entries that are directories are protected by locks.
 """
 
 from __future__ import annotations
@@ -13,7 +13,6 @@ import os
 import re
 import shutil
 import stat
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -21,199 +20,194 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .errors import CacheError
+from .files import write_private_file
+from .process import MIB
 from .timeouts import poll_until
 
-_MIB = 1024 * 1024
-
-LIMITS = {
-    "charts": 256 * _MIB,
-    "asked": 32 * _MIB,
-    "renders": 256 * _MIB,
-    "programs": _MIB,
-    "repositories": 1024 * _MIB,
+AREA_SIZE_LIMITS = {
+    "charts": 256 * MIB,
+    "capability_usage": 32 * MIB,
+    "render_results": 256 * MIB,
+    "binary_versions": MIB,
+    "repositories": 1024 * MIB,
 }
-"""The areas, and how many bytes each may hold; above that it is emptied to ``_KEPT`` of it."""
+"""Size limit of each cache area in bytes. An area over its limit is trimmed to `_TRIM_RATIO` of the limit."""
 
-_KEY = re.compile("[0-9a-f]+")
-_KEPT = 0.75
-_TOUCHED_EVERY_SECONDS = 3600
-_FOLDER_IN_USE_SECONDS = 24 * 3600
+_KEY_PATTERN = re.compile("[0-9a-f]+")
+_TRIM_RATIO = 0.75
+_TOUCH_INTERVAL_SECONDS = 3600
+_DIRECTORY_MIN_AGE_SECONDS = 24 * 3600
 _POLL_SECONDS = 0.1
-_HINT = "give another folder as addon_cache_dir"
+_HINT = "set addon_cache_dir to a different directory"
 
 
 @dataclass(frozen=True, slots=True)
-class CacheFolder:
-    """:param path: the folder; ``open`` makes it."""
+class CacheDirectory:
+    """A cache directory, divided into areas whose entries are keyed by hex digests."""
 
     path: Path
 
     @classmethod
-    def open(cls, path: str = "") -> CacheFolder:
-        """The folder at ``path``, or the user's own: ``rendimiento-addons/sources`` in the user's folder for caches.
+    def open(cls, path: str = "") -> CacheDirectory:
+        """Open the cache at `path`, by default `$XDG_CACHE_HOME/rendimiento-addons/sources`.
 
-        Made with mode 0700 if it is not there; symbolic links on the way are followed once, here.
-        :raises CacheError: it can't be made or written, belongs to somebody else, or others may write to or replace it.
+        A missing directory is created with mode 0700. Symlinks are resolved only once, here.
+
+        Raises:
+            CacheError: The directory cannot be created or written, or other users can access or replace it.
         """
         try:
-            folder = Path(path).expanduser().absolute() if path else _own_folder()
+            directory = Path(path).expanduser().absolute() if path else _default_directory()
         except RuntimeError as error:
-            raise CacheError("there is no home folder for the cache", hint=_HINT) from error
+            raise CacheError("cannot determine the home directory for the cache", hint=_HINT) from error
         try:
-            folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-            folder = folder.resolve(strict=True)
-            facts = folder.stat()
+            directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+            directory = directory.resolve(strict=True)
+            info = directory.stat()
         except OSError as error:
             raise CacheError(
-                f"the cache folder can't be made: {error.strerror}", subject=str(folder), hint=_HINT
+                f"cannot create the cache directory: {error.strerror}", subject=str(directory), hint=_HINT
             ) from error
-        # What is in it gets applied, and renders hold Secrets.
-        if facts.st_uid != os.geteuid():
-            raise CacheError("the cache folder belongs to another user", subject=str(folder), hint=_HINT)
-        if facts.st_mode & 0o077:
+        # Cached renders are applied to the cluster and contain Secrets.
+        if info.st_uid != os.geteuid():
+            raise CacheError("the cache directory is owned by another user", subject=str(directory), hint=_HINT)
+        if info.st_mode & 0o077:
             raise CacheError(
-                f"the cache folder is open to other users (mode {stat.S_IMODE(facts.st_mode):04o})",
-                subject=str(folder),
-                hint=f"if nobody else wrote to it: chmod 0700 {folder}",
+                f"the cache directory is accessible to other users (mode {stat.S_IMODE(info.st_mode):04o})",
+                subject=str(directory),
+                hint=f"run chmod 0700 {directory} if you trust its contents",
             )
-        for parent in folder.parents:
+        for parent in directory.parents:
             mode = parent.stat().st_mode
             if mode & stat.S_IWOTH and not mode & stat.S_ISVTX:
                 raise CacheError(
-                    f"everybody may replace the cache folder (mode {stat.S_IMODE(mode):04o} of {parent})",
-                    subject=str(folder),
-                    hint=f"chmod o-w {parent}, or give another folder as addon_cache_dir",
+                    f"any user can replace the cache directory because {parent} has mode {stat.S_IMODE(mode):04o}",
+                    subject=str(directory),
+                    hint=f"run chmod o-w {parent}, or {_HINT}",
                 )
-        if not os.access(folder, os.R_OK | os.W_OK | os.X_OK):
-            raise CacheError("the cache folder can't be written", subject=str(folder), hint=_HINT)
-        return cls(folder)
+        if not os.access(directory, os.R_OK | os.W_OK | os.X_OK):
+            raise CacheError("cannot write to the cache directory", subject=str(directory), hint=_HINT)
+        return cls(directory)
 
     def read(self, area: str, key: str) -> bytes | None:
-        """An entry, ``None`` when there is none. A damaged one counts as none, and is removed."""
-        place = self._place(area, key)
+        """Return an entry, or `None` on a miss. A corrupt entry is removed and counts as a miss."""
+        path = self._entry_path(area, key)
         try:
-            digest, _, content = place.read_bytes().partition(b"\n")
+            digest, _, content = path.read_bytes().partition(b"\n")
         except OSError:
             return None
         if digest != _checksum(area, key, content):
             with contextlib.suppress(OSError):
-                place.unlink()
+                path.unlink()
             return None
-        _touch(place)
+        _touch(path)
         return content
 
     def write(self, area: str, key: str, content: bytes) -> None:
-        """Keep an entry. A disk that is full is no reason to fail: then it is not kept."""
-        place = self._place(area, key)
+        """Store an entry. Write errors, such as a full disk, are ignored."""
         with contextlib.suppress(OSError):
-            place.parent.mkdir(mode=0o700, exist_ok=True)
-            descriptor, beside = tempfile.mkstemp(prefix=".", dir=place.parent)
-            try:
-                with os.fdopen(descriptor, "wb") as file:
-                    file.write(_checksum(area, key, content) + b"\n")
-                    file.write(content)
-                Path(beside).replace(place)
-            except BaseException:
-                Path(beside).unlink(missing_ok=True)
-                raise
+            write_private_file(self._entry_path(area, key), _checksum(area, key, content) + b"\n" + content)
         self.trim(area)
 
-    def folder(self, area: str, key: str) -> Path:
-        """A folder of its own for what is more than one file; write to it under its lock.
+    def ensure_directory(self, area: str, key: str) -> Path:
+        """Create a directory entry if it is missing, and protect it from eviction for one day.
 
-        It stays for a day at least after this call. Whoever lets it grow calls ``trim``.
-        :raises CacheError: it can't be made.
+        Hold the entry's lock while writing to it, and call `trim` afterwards.
         """
-        place = self._place(area, key)
+        path = self._entry_path(area, key)
         try:
-            place.parent.mkdir(mode=0o700, exist_ok=True)
-            place.mkdir(mode=0o700, exist_ok=True)
-            os.utime(place)
+            path.parent.mkdir(mode=0o700, exist_ok=True)
+            path.mkdir(mode=0o700, exist_ok=True)
+            os.utime(path)
         except OSError as error:
-            raise CacheError(f"can't be made: {error.strerror}", subject=str(place), hint=_HINT) from error
-        return place
+            raise CacheError(f"cannot create the directory: {error.strerror}", subject=str(path), hint=_HINT) from error
+        return path
 
     @contextmanager
-    def lock(self, area: str, key: str, seconds: float, waiting: Callable[[], None]) -> Iterator[None]:
-        """Only one process of this machine at a time; ``waiting`` is called once when another one is in it.
+    def lock(self, area: str, key: str, timeout: float, on_wait: Callable[[], None]) -> Iterator[None]:
+        """Lock an entry against other processes on this host. Call `on_wait` once if the lock is busy.
 
-        The system gives the lock of a process that was killed free.
-        :raises CacheError: when it is still locked after that many seconds.
+        The kernel releases the lock of a killed process.
+
+        Raises:
+            CacheError: The lock was not acquired within `timeout` seconds.
         """
-        place = self.path / "locks" / f"{area}-{self._place(area, key).name}"
+        path = self.path / "locks" / f"{area}-{self._entry_path(area, key).name}"
         try:
-            place.parent.mkdir(mode=0o700, exist_ok=True)
-            descriptor = os.open(place, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+            path.parent.mkdir(mode=0o700, exist_ok=True)
+            descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
         except OSError as error:
-            raise CacheError(f"can't be made: {error.strerror}", subject=str(place), hint=_HINT) from error
+            raise CacheError(f"cannot create the lock file: {error.strerror}", subject=str(path), hint=_HINT) from error
         try:
-            if not _locked(descriptor, place):
-                waiting()
-                if not poll_until(lambda: _locked(descriptor, place), bool, timeout=seconds, interval=_POLL_SECONDS):
+            if not _try_lock(descriptor, path):
+                on_wait()
+                if not poll_until(lambda: _try_lock(descriptor, path), bool, timeout=timeout, interval=_POLL_SECONDS):
                     raise CacheError(
-                        f"another run holds this part of the cache for more than {seconds:g} s",
+                        f"timed out after {timeout:g}s waiting for a cache lock held by another run",
                         subject=str(self.path),
-                        hint="wait for the other run to end",
+                        hint="wait for the other run to finish",
                     )
             yield
         finally:
             os.close(descriptor)
 
     def trim(self, area: str) -> None:
-        """Remove what was not used for longest, when an area holds more than it may."""
-        entries = sorted(self._entries(area), key=lambda entry: entry.used)
+        """Evict the least recently used entries if an area exceeds its size limit."""
+        entries = sorted(self._list_entries(area), key=lambda entry: entry.last_used)
         size = sum(entry.size for entry in entries)
-        if size <= LIMITS[area]:
+        if size <= AREA_SIZE_LIMITS[area]:
             return
         for entry in entries:
-            if size <= LIMITS[area] * _KEPT:
+            if size <= AREA_SIZE_LIMITS[area] * _TRIM_RATIO:
                 return
-            if self._removed(area, entry):
+            if self._try_evict(area, entry):
                 size -= entry.size
 
-    def _entries(self, area: str) -> Iterator[_Entry]:
+    def _list_entries(self, area: str) -> Iterator[_Entry]:
         with contextlib.suppress(OSError):
             for path in (self.path / area).iterdir():
-                # Another run may remove it at the same time.
+                # A concurrent run may evict the entry.
                 with contextlib.suppress(OSError):
-                    facts = path.lstat()
-                    is_folder = stat.S_ISDIR(facts.st_mode)
-                    yield _Entry(path, facts.st_mtime, _size(path) if is_folder else facts.st_size, is_folder)
+                    info = path.lstat()
+                    is_directory = stat.S_ISDIR(info.st_mode)
+                    yield _Entry(
+                        path, info.st_mtime, _directory_size(path) if is_directory else info.st_size, is_directory
+                    )
 
-    def _removed(self, area: str, entry: _Entry) -> bool:
+    def _try_evict(self, area: str, entry: _Entry) -> bool:
         try:
-            if not entry.is_folder:
+            if not entry.is_directory:
                 entry.path.unlink()
-            elif not _KEY.fullmatch(entry.path.name):
-                # What is left of one that was to go, or nothing of this cache's.
+            elif not _KEY_PATTERN.fullmatch(entry.path.name):
+                # Left over from an interrupted eviction, or not created by this cache.
                 shutil.rmtree(entry.path)
             else:
                 with self.lock(area, entry.path.name, 0, lambda: None):
-                    if time.time() - entry.path.stat().st_mtime < _FOLDER_IN_USE_SECONDS:
+                    if time.time() - entry.path.stat().st_mtime < _DIRECTORY_MIN_AGE_SECONDS:
                         return False
-                    # Nobody finds half of it.
-                    gone = entry.path.rename(entry.path.with_name(f".{entry.path.name}"))
-                shutil.rmtree(gone)
+                    # Rename first so that other runs never see a partially deleted directory.
+                    evicted = entry.path.rename(entry.path.with_name(f".{entry.path.name}"))
+                shutil.rmtree(evicted)
         except (OSError, CacheError):
             return False
         return True
 
-    def _place(self, area: str, key: str) -> Path:
-        if area not in LIMITS or not _KEY.fullmatch(key):
-            raise ValueError("not an area of the cache, or not a digest")
+    def _entry_path(self, area: str, key: str) -> Path:
+        if area not in AREA_SIZE_LIMITS or not _KEY_PATTERN.fullmatch(key):
+            raise ValueError("invalid cache area or key")
         return self.path / area / key
 
 
 @dataclass(frozen=True, slots=True)
 class _Entry:
     path: Path
-    used: float
+    last_used: float
     size: int
-    is_folder: bool
+    is_directory: bool
 
 
-def _own_folder() -> Path:
-    # The specification has relative ones ignored.
+def _default_directory() -> Path:
+    # The XDG specification requires relative paths to be ignored.
     base = Path(os.environ.get("XDG_CACHE_HOME", ""))
     return (base if base.is_absolute() else Path.home() / ".cache") / "rendimiento-addons/sources"
 
@@ -226,19 +220,19 @@ def _checksum(area: str, key: str, content: bytes) -> bytes:
 
 def _touch(path: Path) -> None:
     with contextlib.suppress(OSError):
-        if time.time() - path.stat().st_mtime > _TOUCHED_EVERY_SECONDS:
+        if time.time() - path.stat().st_mtime > _TOUCH_INTERVAL_SECONDS:
             os.utime(path)
 
 
-def _locked(descriptor: int, place: Path) -> bool:
+def _try_lock(descriptor: int, path: Path) -> bool:
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         return False
     except OSError as error:
-        raise CacheError(f"can't be locked: {error.strerror}", subject=str(place), hint=_HINT) from error
+        raise CacheError(f"cannot lock the file: {error.strerror}", subject=str(path), hint=_HINT) from error
     return True
 
 
-def _size(folder: Path) -> int:
-    return sum((Path(parent) / name).lstat().st_size for parent, _, names in os.walk(folder) for name in names)
+def _directory_size(directory: Path) -> int:
+    return sum((Path(parent) / name).lstat().st_size for parent, _, names in os.walk(directory) for name in names)

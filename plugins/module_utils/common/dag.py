@@ -1,7 +1,7 @@
-"""Runs work in the order of its dependencies: each node as soon as what it comes after is done, a few at a time.
+"""Run the nodes of a dependency graph concurrently, each as soon as its dependencies are met.
 
-A failure skips what depends on it, names the root cause there, and lets everything else finish. ``graphlib`` keeps the
-books; one thread, the caller's, owns all state, and workers only run ``Node.run``.
+If a node fails, its dependents are skipped and all other nodes continue. The calling thread owns all scheduler
+state. Worker threads only call `Node.run`.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import graphlib
 import heapq
 import threading
 import time
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor
 from concurrent.futures import wait as wait_for
 from contextlib import contextmanager
@@ -19,115 +19,124 @@ from typing import Any, Generic, Literal, Protocol, TypeVar
 
 from .errors import GraphError
 
-Need = Literal["ended", "applied", "ready"]
-"""What a node needs of one that it comes after: that it is over, however it went; that it was applied; that it is
-ready, too (``Node.wait``)."""
+Requirement = Literal["ended", "applied", "ready"]
+"""The state a dependency must reach: any result, a successful `Node.run`, or a successful `Node.check_ready`."""
 
-State = Literal["done", "failed", "skipped", "cancelled"]
+NodeState = Literal["done", "failed", "skipped", "cancelled"]
 
 
-class Key(Hashable, Protocol):
-    """What identifies a node: equal for equal things, orderable, and readable as ``str()``."""
+class NodeKey(Hashable, Protocol):
+    """A node identifier that is hashable, sortable and has a readable `str()`."""
 
     def __lt__(self, other: Any, /) -> bool: ...
 
 
-K = TypeVar("K", bound=Key)
+K = TypeVar("K", bound=NodeKey)
 T = TypeVar("T")
+
+
+def find_reachable(roots: Iterable[K], get_neighbors: Callable[[K], Iterable[K]]) -> dict[K, K]:
+    """Map each root and each reachable node to its nearest root. The keys are in breadth-first order."""
+    reached = {root: root for root in roots}
+    queue = list(reached)
+    for node in queue:
+        for neighbor in get_neighbors(node):
+            if neighbor not in reached:
+                reached[neighbor] = reached[node]
+                queue.append(neighbor)
+    return reached
 
 
 @dataclass(frozen=True, slots=True)
 class Edge(Generic[K]):
-    """What a node comes after.
-
-    :param reason: why, for messages ("in its namespace").
-    :param need: how far that one has to be; with ``ended`` its failure is nothing to this one.
-    """
+    """A dependency on the node `key`. The `reason` appears in messages."""
 
     key: K
     reason: str = ""
-    need: Need = "applied"
+    requirement: Requirement = "applied"
 
 
 @dataclass(frozen=True, slots=True)
 class Node(Generic[K, T]):
-    """A piece of work.
+    """A unit of work.
 
-    :param run: does it, in a worker thread; what it returns is the result, what it raises is the failure.
-    :param after: what has to be done before; in any order, also nodes that are added later.
-    :param rank: of nodes that could start at the same time, the one with the lowest rank (then key) does.
-    :param wait: called again and again after ``run``, when another node needs this one ready, with the seconds since
-        ``run`` ended; true when it is ready, raises when it won't be. It runs in the scheduling thread and blocks no
-        worker, so it has to be quick: look at a state that somebody else keeps fresh.
+    Attributes:
+        run: Does the work in a worker thread. An exception fails the node.
+        rank: Orders nodes that can start at the same time, lowest first. The key breaks ties.
+        check_ready: Polled with the seconds since `run` returned, if another node requires this one to be ready.
+            The function raises if the node cannot become ready. It must not block the scheduler thread.
     """
 
     key: K
     run: Callable[[], T]
-    after: list[Edge[K]] = field(default_factory=list)
+    dependencies: list[Edge[K]] = field(default_factory=list)
     rank: int = 0
-    wait: Callable[[float], bool] | None = None
+    check_ready: Callable[[float], bool] | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class NodeResult(Generic[T]):
-    """How a node ended.
+    """The outcome of a node.
 
-    :param value: what ``run`` returned; kept when the node failed only afterwards, while it was waited for.
-    :param causes: of a skipped node, the nodes that failed, sorted: the roots, not what was skipped in between.
+    Attributes:
+        value: The return value of `Node.run`, even if the readiness check failed afterwards.
+        root_causes: The sorted keys of the failed nodes that caused this node to be skipped.
     """
 
-    state: State
+    state: NodeState
     value: T | None = None
     error: Exception | None = None
-    causes: tuple[Key, ...] = ()
+    root_causes: tuple[NodeKey, ...] = ()
 
 
-class Slots:
-    """How many nodes work at a time, at least 1. One that only waits gives its place to another meanwhile."""
+class WorkerSlots:
+    """A limit on the number of nodes that work at the same time. The minimum is 1."""
 
-    def __init__(self, number: int) -> None:
-        self.number = max(number, 1)
-        self.given_up = 0
-        self._mutex = threading.Lock()
-        self._free = threading.Semaphore(self.number)
+    def __init__(self, capacity: int) -> None:
+        self.capacity = max(capacity, 1)
+        self.released_count = 0
+        self._lock = threading.Lock()
+        self._semaphore = threading.Semaphore(self.capacity)
 
     @contextmanager
-    def taken(self) -> Iterator[None]:
-        with self._free:
+    def acquire(self) -> Iterator[None]:
+        """Hold a slot, blocking until one is free."""
+        with self._semaphore:
             yield
 
     @contextmanager
-    def gives_up(self) -> Iterator[None]:
-        """Called by a node that works: others may take its place until it goes on."""
-        self._count(1)
-        self._free.release()
+    def release_temporarily(self) -> Iterator[None]:
+        """Release the calling node's slot while it waits, and reacquire it afterwards."""
+        self._add_released(1)
+        self._semaphore.release()
         try:
             yield
         finally:
-            self._count(-1)
-            self._free.acquire()
+            self._add_released(-1)
+            self._semaphore.acquire()
 
-    def _count(self, change: int) -> None:
-        with self._mutex:
-            self.given_up += change
+    def _add_released(self, change: int) -> None:
+        with self._lock:
+            self.released_count += change
 
 
 class Graph(Generic[K, T]):
-    """Nodes and what they come after. Add all nodes, then look at ``order`` or ``run`` it; both may be repeated."""
+    """A dependency graph. Nodes can be added in any order, and the graph can be run more than once."""
 
     def __init__(self) -> None:
         self._nodes: dict[K, Node[K, T]] = {}
 
     def add(self, node: Node[K, T]) -> None:
-        """:raises GraphError: a node of that key is there already."""
+        """Add a node. Raise `GraphError` if its key is a duplicate."""
         if node.key in self._nodes:
-            raise GraphError("added twice to the graph", subject=str(node.key))
+            raise GraphError("duplicate node in the dependency graph", subject=str(node.key))
         self._nodes[node.key] = node
 
-    def order(self) -> list[list[K]]:
-        """Layers: each node stands in the first layer in which all that it comes after is done; sorted by rank, key.
+    def sort_into_layers(self) -> list[list[K]]:
+        """Group the nodes into topological layers, each sorted by rank and key.
 
-        :raises GraphError: a node comes after one that does not exist, or a cycle (with its path).
+        Raises:
+            GraphError: A dependency does not exist, or the graph has a cycle.
         """
         sorter = graphlib.TopologicalSorter(
             {key: sorted({edge.key for edge in self._edges(key)}) for key in sorted(self._nodes)}
@@ -135,7 +144,7 @@ class Graph(Generic[K, T]):
         try:
             sorter.prepare()
         except graphlib.CycleError as error:
-            raise self._cycle(error.args[1]) from None
+            raise self._cycle_error(error.args[1]) from None
         layers: list[list[K]] = []
         while sorter.is_active():
             layer = sorted(sorter.get_ready(), key=self._priority)
@@ -145,93 +154,95 @@ class Graph(Generic[K, T]):
 
     def run(
         self,
-        workers: int | Slots,
+        workers: int | WorkerSlots,
         stop: threading.Event | None = None,
         on_done: Callable[[K, NodeResult[T]], None] | None = None,
-        poll: float = 0.2,
+        poll_interval: float = 0.2,
     ) -> dict[K, NodeResult[T]]:
-        """Runs every node that can be run, and returns how each ended; failures of nodes are results, not raised.
+        """Run the graph and return the result of every node. Node failures are returned, not raised.
 
-        :param workers: how many nodes run at a time, at least 1; with one worker, the order is always the same where
-            nothing is waited for. Given as slots, a node may give up its own while it only waits.
-        :param stop: when set, nothing new is started and the rest is cancelled; what runs is waited for. It is set when
-            this thread is interrupted: what a node waits for in ``run`` has to end with it.
-        :param on_done: called in this thread when a node has ended (been waited for, if it has to be).
-        :param poll: seconds between two calls of a ``Node.wait``.
-        :raises GraphError: as ``order``, before anything runs.
+        Args:
+            workers: The concurrency limit. With one worker and no readiness checks, the order is deterministic.
+            stop: Cancels the nodes that have not started, and lets running nodes finish. The scheduler also sets this
+                event if the calling thread is interrupted. A node that blocks must check the event.
+            on_done: Called in the calling thread when a node has its final result.
+            poll_interval: Seconds between calls of `Node.check_ready`.
+
+        Raises:
+            GraphError: The graph is invalid. No node has run.
         """
-        self.order()
-        slots = workers if isinstance(workers, Slots) else Slots(workers)
-        return _Run(self, slots, stop or threading.Event(), on_done, poll).results()
+        self.sort_into_layers()
+        slots = workers if isinstance(workers, WorkerSlots) else WorkerSlots(workers)
+        return _Scheduler(self, slots, stop or threading.Event(), on_done, poll_interval).run()
 
     def _priority(self, key: K) -> tuple[int, K]:
         return self._nodes[key].rank, key
 
     def _edges(self, key: K) -> Iterator[Edge[K]]:
-        for edge in self._nodes[key].after:
+        for edge in self._nodes[key].dependencies:
             if edge.key not in self._nodes:
                 reason = f" ({edge.reason})" if edge.reason else ""
-                raise GraphError(f"comes after {edge.key}{reason}, which is not in the graph", subject=str(key))
+                raise GraphError(f"depends on {edge.key}{reason}, which is not in the graph", subject=str(key))
             yield edge
 
-    def _cycle(self, path: list[K]) -> GraphError:
-        # graphlib lists what comes before first; the message reads "a -> b" as "a comes after b".
+    def _cycle_error(self, path: list[K]) -> GraphError:
+        # graphlib lists dependencies first, but "a -> b" in the message means that a depends on b.
         members = list(reversed(path))[:-1]
         first = members.index(min(members))
         members = members[first:] + members[:first]
         text = str(members[0])
-        for node, blocker in zip(members, [*members[1:], members[0]], strict=True):
-            reason = next((edge.reason for edge in self._edges(node) if edge.key == blocker and edge.reason), "")
-            text += f" -> {blocker}" + (f" ({reason})" if reason else "")
-        return GraphError(f"a cycle, each comes after the next: {text}")
+        for node, dependency in zip(members, [*members[1:], members[0]], strict=True):
+            reason = next((edge.reason for edge in self._edges(node) if edge.key == dependency and edge.reason), "")
+            text += f" -> {dependency}" + (f" ({reason})" if reason else "")
+        return GraphError(f"dependency cycle: {text}")
 
 
-_Step = tuple[K, Need]
-"""A node has one step, or two when another node needs it ready: that one comes after the first."""
+_Step = tuple[K, Requirement]
+"""Every node has an `applied` step. A `ready` step follows it if another node requires readiness."""
 
 
-class _Run(Generic[K, T]):
-    """One run of a graph: the scheduler and its state."""
+class _Scheduler(Generic[K, T]):
+    """The state of one run of a graph."""
 
     def __init__(
         self,
         graph: Graph[K, T],
-        slots: Slots,
+        slots: WorkerSlots,
         stop: threading.Event,
         on_done: Callable[[K, NodeResult[T]], None] | None,
-        poll: float,
+        poll_interval: float,
     ) -> None:
         self._nodes = graph._nodes
         self._slots = slots
         self._stop = stop
         self._on_done = on_done
-        self._poll = poll
+        self._poll_interval = poll_interval
         self._results: dict[K, NodeResult[T]] = {}
         self._applied: dict[K, tuple[T, float]] = {}
         self._waiting: list[K] = []
-        self._next_look = 0.0
+        self._next_check = 0.0
         self._queue: list[tuple[int, K]] = []
         self._edges = {key: list(graph._edges(key)) for key in self._nodes}
-        needed_ready = {edge.key for after in self._edges.values() for edge in after if edge.need == "ready"}
-        self._waited_for = {key for key in needed_ready if self._nodes[key].wait is not None}
+        needed_ready = {edge.key for edges in self._edges.values() for edge in edges if edge.requirement == "ready"}
+        self._awaited = {key for key in needed_ready if self._nodes[key].check_ready is not None}
         self._sorter: graphlib.TopologicalSorter[_Step[K]] = graphlib.TopologicalSorter()
-        for key, after in self._edges.items():
-            self._sorter.add((key, "applied"), *(self._step(edge.key, edge.need) for edge in after))
-            if key in self._waited_for:
+        for key, edges in self._edges.items():
+            self._sorter.add((key, "applied"), *(self._step(edge.key, edge.requirement) for edge in edges))
+            if key in self._awaited:
                 self._sorter.add((key, "ready"), (key, "applied"))
         self._sorter.prepare()
 
-    def _step(self, key: K, need: Need) -> _Step[K]:
-        return key, "ready" if need != "applied" and key in self._waited_for else "applied"
+    def _step(self, key: K, requirement: Requirement) -> _Step[K]:
+        return key, "ready" if requirement != "applied" and key in self._awaited else "applied"
 
-    def results(self) -> dict[K, NodeResult[T]]:
+    def run(self) -> dict[K, NodeResult[T]]:
         running: dict[Future[T], K] = {}
-        # One that gives up its place still needs its thread; no more are made than run or wait at a time.
+        # A node that releases its slot keeps its thread, so allow one thread per node. Threads start on demand.
         with ThreadPoolExecutor(max(len(self._nodes), 1), thread_name_prefix="graph") as pool:
             try:
                 self._schedule(pool, running)
             except BaseException:
-                # Leaving the pool waits for what runs: that shall not wait for anything in its turn.
+                # Pool shutdown joins the running nodes, so signal them to stop waiting.
                 self._stop.set()
                 raise
         return self._results
@@ -239,96 +250,96 @@ class _Run(Generic[K, T]):
     def _schedule(self, pool: ThreadPoolExecutor, running: dict[Future[T], K]) -> None:
         self._enqueue()
         while self._sorter.is_active():
-            self._look_at_waiting()
-            self._start_what_can(pool, running)
-            until_look = max(self._next_look - time.monotonic(), 0.0) if self._waiting else None
+            self._check_waiting()
+            self._start_runnable(pool, running)
+            timeout = max(self._next_check - time.monotonic(), 0.0) if self._waiting else None
             if self._queue:
-                # A place may be given up without an end of anything.
-                until_look = min(self._poll, self._poll if until_look is None else until_look)
+                # A running node can release its slot without finishing.
+                timeout = min(self._poll_interval, self._poll_interval if timeout is None else timeout)
             if running:
-                for future in wait_for(running, until_look, FIRST_COMPLETED).done:
-                    self._ran(running.pop(future), future)
+                for future in wait_for(running, timeout, FIRST_COMPLETED).done:
+                    self._collect(running.pop(future), future)
             else:
-                self._stop.wait(until_look or 0.0)
+                self._stop.wait(timeout or 0.0)
 
     def _enqueue(self) -> None:
-        for key, need in self._sorter.get_ready():
-            if need == "applied":
+        for key, requirement in self._sorter.get_ready():
+            if requirement == "applied":
                 heapq.heappush(self._queue, (self._nodes[key].rank, key))
             elif key in self._results:
-                self._done(key, "ready")
+                self._complete_step(key, "ready")
             else:
                 self._waiting.append(key)
 
-    def _start_what_can(self, pool: ThreadPoolExecutor, running: dict[Future[T], K]) -> None:
+    def _start_runnable(self, pool: ThreadPoolExecutor, running: dict[Future[T], K]) -> None:
         while self._queue:
             key = self._queue[0][1]
-            ended = self._ended_without_running(key)
-            if ended is None and len(running) - self._slots.given_up >= self._slots.number:
+            result = self._skip_or_cancel(key)
+            if result is None and len(running) - self._slots.released_count >= self._slots.capacity:
                 return
             heapq.heappop(self._queue)
-            if ended is None:
-                running[pool.submit(self._run, key)] = key
+            if result is None:
+                running[pool.submit(self._run_node, key)] = key
             else:
-                self._end(key, ended)
-                self._done(key, "applied")
+                self._set_result(key, result)
+                self._complete_step(key, "applied")
 
-    def _run(self, key: K) -> T:
-        with self._slots.taken():
+    def _run_node(self, key: K) -> T:
+        with self._slots.acquire():
             return self._nodes[key].run()
 
-    def _ended_without_running(self, key: K) -> NodeResult[T] | None:
-        causes: set[Key] = set()
+    def _skip_or_cancel(self, key: K) -> NodeResult[T] | None:
+        causes: set[NodeKey] = set()
         for edge in self._edges[key]:
-            if edge.need == "ended" or (edge.need == "applied" and edge.key in self._applied):
-                continue  # It may have failed since, while it was waited for, but not in what is needed here.
+            if edge.requirement == "ended" or (edge.requirement == "applied" and edge.key in self._applied):
+                continue  # A failed readiness check does not affect this edge.
             match self._results.get(edge.key):
                 case NodeResult(state="failed"):
                     causes.add(edge.key)
-                case NodeResult(state="skipped", causes=roots):
+                case NodeResult(state="skipped", root_causes=roots):
                     causes.update(roots)
         if causes:
-            return NodeResult("skipped", causes=tuple(sorted(causes)))
+            return NodeResult("skipped", root_causes=tuple(sorted(causes)))
         return NodeResult("cancelled") if self._stop.is_set() else None
 
-    def _ran(self, key: K, future: Future[T]) -> None:
+    def _collect(self, key: K, future: Future[T]) -> None:
         match future.exception():
             case None:
                 self._applied[key] = future.result(), time.monotonic()
-                if key not in self._waited_for:
-                    self._end(key, NodeResult("done", future.result()))
+                if key not in self._awaited:
+                    self._set_result(key, NodeResult("done", future.result()))
             case Exception() as error:
-                self._end(key, NodeResult("failed", error=error))
+                self._set_result(key, NodeResult("failed", error=error))
             case error:
                 raise error
-        self._done(key, "applied")
+        self._complete_step(key, "applied")
 
-    def _look_at_waiting(self) -> None:
-        if time.monotonic() < self._next_look and not self._stop.is_set():
+    def _check_waiting(self) -> None:
+        if time.monotonic() < self._next_check and not self._stop.is_set():
             return
         for key in self._waiting.copy():
-            if (result := self._waited(key)) is not None:
+            if (result := self._check_readiness(key)) is not None:
                 self._waiting.remove(key)
-                self._end(key, result)
-                self._done(key, "ready")
-        self._next_look = time.monotonic() + self._poll
+                self._set_result(key, result)
+                self._complete_step(key, "ready")
+        self._next_check = time.monotonic() + self._poll_interval
 
-    def _waited(self, key: K) -> NodeResult[T] | None:
-        """How the node ended, or None when it is still to be waited for."""
-        value, since = self._applied[key]
-        wait = self._nodes[key].wait
+    def _check_readiness(self, key: K) -> NodeResult[T] | None:
+        """Return the node's result, or `None` if it is not ready yet."""
+        value, applied_at = self._applied[key]
+        check_ready = self._nodes[key].check_ready
         try:
-            # Stopped while waiting: what it had to do, it did.
-            ready = wait is None or self._stop.is_set() or wait(time.monotonic() - since)
+            # The node's work is complete, so a stop during the wait counts as success.
+            ready = check_ready is None or self._stop.is_set() or check_ready(time.monotonic() - applied_at)
         except Exception as error:
             return NodeResult("failed", value, error)
         return NodeResult("done", value) if ready else None
 
-    def _end(self, key: K, result: NodeResult[T]) -> None:
+    def _set_result(self, key: K, result: NodeResult[T]) -> None:
         self._results[key] = result
         if self._on_done is not None:
             self._on_done(key, result)
 
-    def _done(self, key: K, need: Need) -> None:
-        self._sorter.done((key, need))
+    def _complete_step(self, key: K, requirement: Requirement) -> None:
+        self._sorter.done((key, requirement))
         self._enqueue()

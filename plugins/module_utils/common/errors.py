@@ -1,30 +1,46 @@
-"""The one tree of exceptions: everything the core can say went wrong, and what to do about it.
+"""The exception hierarchy.
 
-A core function returns or raises one of these; it never prints and never exits. The modules and the
-action plugins turn an ``AddonError`` into one failed result, without a traceback.
+Core functions raise these errors and never print or exit. The entry points turn an `AddonError` into a failed task
+without a traceback.
 """
 
 from __future__ import annotations
 
 import re
+from typing import Self
 
-from .text import printable
+from .reasons import Code, Reason
+from .text import sanitize_line
 
 
 class AddonError(Exception):
-    """Something that a person has to know about, in one line.
+    """An error for the user, printed as `add-on NAME: file: field: subject: message. Hint.`.
 
-    :param message: what is wrong, a clause without a final full stop.
-    :param addon: name of the add-on it is about, empty when it concerns the whole run.
-    :param subject: the file, field or object it is about, such as ``addons/x.yaml`` or ``Deployment web/api``.
-    :param hint: what the reader can do about it, a clause without a final full stop.
-    :param field: the field of the add-on's definition that is to be corrected, such as ``helm.version``; empty when it
-        is none. Who knows the definition's file fills in ``file``.
+    Attributes:
+        code: The reason code. Each subclass has a default.
+        message: The problem, without a final period.
+        addon: The name of the add-on, or empty if the error concerns the whole run.
+        subject: The file or object, such as `addons/web.yaml` or `Deployment web/api`.
+        hint: The suggested fix, in the imperative and without a final period.
+        field: The field of the add-on definition to fix, such as `helm.version`.
+        file: The definition file that contains `field`.
     """
 
-    def __init__(self, message: str, *, addon: str = "", subject: str = "", hint: str = "", field: str = "") -> None:
+    code = Code.UNEXPECTED_ERROR
+
+    def __init__(
+        self,
+        message: str | Reason,
+        *,
+        addon: str = "",
+        subject: str = "",
+        hint: str = "",
+        field: str = "",
+        code: Code | None = None,
+    ) -> None:
         super().__init__(message)
-        self.message = message
+        self.code = code or (message.code if isinstance(message, Reason) else self.code)
+        self.message = str(message)
         self.addon = addon
         self.subject = subject
         self.hint = hint
@@ -36,10 +52,10 @@ class AddonError(Exception):
         parts += filter(None, [self.file, self.field, self.subject])
         text = ": ".join([*parts, self.message])
         end = "" if self.hint.endswith("?") else "."
-        return printable(f"{text}. {_sentence(self.hint)}{end}" if self.hint else text)
+        return sanitize_line(f"{text}. {_capitalize(self.hint)}{end}" if self.hint else text)
 
-    def about(self, *, addon: str = "", subject: str = "", field: str = "", file: str = "") -> AddonError:
-        """The same error with what was not known yet filled in."""
+    def with_context(self, *, addon: str = "", subject: str = "", field: str = "", file: str = "") -> Self:
+        """Fill in the attributes that are still empty, and return the error."""
         self.addon = self.addon or addon
         self.subject = self.subject or subject
         self.field = self.field or field
@@ -48,87 +64,123 @@ class AddonError(Exception):
 
 
 class OptionError(AddonError):
-    """An option of a module has a value of another type."""
+    """A module option is invalid."""
+
+    code = Code.INVALID_OPTION
 
 
 class RepositoryError(AddonError):
-    """The gitops repository, its revision or a path in it can't be read."""
+    """A git repository, revision or path cannot be read."""
+
+    code = Code.REPOSITORY_ERROR
 
 
 class RevisionError(RepositoryError):
-    """The repository has no such revision, or it means two things."""
+    """A git revision does not exist or is ambiguous."""
 
 
 class CacheError(AddonError):
-    """The cache folder can't be used, or another run holds what is in it for too long."""
+    """The cache directory is unusable or locked by another run."""
+
+    code = Code.CACHE_ERROR
 
 
 class DefinitionError(AddonError):
-    """A definition file breaks a rule; the message names the field."""
+    """An add-on definition is invalid."""
+
+    code = Code.INVALID_DEFINITION
 
 
 class DocumentError(AddonError):
-    """Text that should be YAML or JSON is not, or says something that can't be meant."""
+    """A YAML or JSON document is invalid."""
+
+    code = Code.INVALID_YAML
 
 
 class ObjectError(AddonError):
-    """A Kubernetes object in a source has no identity, or a shape that can't be applied."""
+    """A Kubernetes object in a source is malformed."""
+
+    code = Code.INVALID_OBJECT
 
 
 class RenderError(AddonError):
-    """A source can't be rendered."""
+    """A source cannot be rendered."""
+
+    code = Code.RENDER_FAILED
 
 
 class PlanError(AddonError):
-    """A plan can't be made, or may not be carried out as it stands."""
+    """A plan cannot be built or applied."""
+
+    code = Code.PLAN_FAILED
 
 
 class AdoptionError(AddonError):
-    """No definition can be written from what runs."""
+    """A definition cannot be generated from the live objects."""
+
+    code = Code.ADOPTION_FAILED
 
 
 class GraphError(AddonError):
-    """The object graph has an unknown blocker, a duplicate node or a cycle."""
+    """The object graph has an unknown dependency, a duplicate node or a cycle."""
+
+    code = Code.INVALID_OBJECT
 
 
 class RunDirectoryError(AddonError):
-    """The run directory is missing, unreadable, or written by another version."""
+    """The run directory is missing, unreadable or from another version of the collection."""
+
+    code = Code.RUN_DIRECTORY_ERROR
 
 
 class BootstrapError(AddonError):
-    """The cluster lacks what ``rendimiento.addons.bootstrap`` puts there."""
+    """An object that the bootstrap playbook creates is missing."""
+
+    code = Code.NOT_BOOTSTRAPPED
 
 
 class LockError(AddonError):
-    """Another run holds the add-on's lock, or this run lost it."""
+    """Another run holds the add-on's lock, or this run lost the lock."""
+
+    code = Code.LOCKED
 
 
 class ReadinessError(AddonError):
-    """Objects did not become ready in time, or can't any more."""
+    """Objects failed or did not become ready in time."""
+
+    code = Code.NOT_READY
 
 
 class HookError(AddonError):
-    """A hook failed, or can't be started or removed."""
+    """A hook failed, or cannot be started or deleted."""
+
+    code = Code.HOOK_FAILED
 
 
 class ClusterError(AddonError):
-    """The API server can't be used.
+    """A request to the API server failed.
 
-    :ivar outcome_unknown: the request may have been carried out although no answer says so.
+    Attributes:
+        outcome_unknown: True if the API server may have processed the request.
     """
 
+    code = Code.CLUSTER_ERROR
     outcome_unknown = False
 
 
 class UnreachableError(ClusterError):
-    """No answer from the API server."""
+    """The API server does not respond."""
+
+    code = Code.CLUSTER_UNREACHABLE
 
 
 class CredentialError(ClusterError):
-    """No usable credentials, or the API server does not accept them (401)."""
+    """The credentials are missing or unusable, or the API server rejects them (401)."""
+
+    code = Code.INVALID_CREDENTIALS
 
 
-def _sentence(text: str) -> str:
-    """With a capital, unless it begins with an identifier, which would become another one."""
-    first = re.match(r"[a-z]+(-[a-z]+)*(?=[ ,;:]|$)", text)
-    return f"{text[0].upper()}{text[1:]}" if first else text
+def _capitalize(text: str) -> str:
+    """Capitalize the first word unless it is an identifier."""
+    is_word = re.match(r"[a-z]+(-[a-z]+)*(?=[ ,;:]|$)", text)
+    return f"{text[0].upper()}{text[1:]}" if is_word else text

@@ -14,19 +14,16 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from .errors import RunDirectoryError
-from .liveness import is_in_use, process_lives
+from .process_liveness import is_directory_in_use, is_process_alive
 
-PREFIX = "rendimiento-addons-"
+RUN_DIRECTORY_PREFIX = "rendimiento-addons-"
 ABANDONED_AFTER_SECONDS = 24 * 3600
-_OWNER = "owner.json"
+_OWNER_FILE = "owner.json"
 
 
 @contextmanager
-def private_folder() -> Iterator[Path]:
-    """A folder for the login files of one step outside of a run, swept by the next run if this process is killed.
-
-    :raises RunDirectoryError: when there is no place for one.
-    """
+def private_temp_directory() -> Iterator[Path]:
+    """Provide a private directory for credential files. The next run removes the directory after a kill."""
     path = create_private_directory(os.getpid())
     try:
         yield path
@@ -36,54 +33,56 @@ def private_folder() -> Iterator[Path]:
 
 def create_private_directory(pid: int) -> Path:
     """Create a temporary directory with mode 0700 that a later run removes once process `pid` has exited."""
-    parent = _parent()
-    _sweep(parent)
+    parent = _temp_root()
+    _remove_abandoned(parent)
     try:
-        path = Path(tempfile.mkdtemp(prefix=PREFIX, dir=parent))
-        write_private(path / _OWNER, json.dumps({"host": platform.node(), "pid": pid}).encode())
+        path = Path(tempfile.mkdtemp(prefix=RUN_DIRECTORY_PREFIX, dir=parent))
+        write_private_file(path / _OWNER_FILE, json.dumps({"host": platform.node(), "pid": pid}).encode())
     except OSError as error:
         raise RunDirectoryError(
-            f"no run directory can be made here: {error.strerror}", subject=str(parent), hint="set TMPDIR"
+            f"cannot create a run directory: {error.strerror}",
+            subject=str(parent),
+            hint="set TMPDIR to a writable directory",
         ) from error
     return path
 
 
-def write_private(path: Path, content: bytes) -> None:
+def write_private_file(path: Path, content: bytes) -> None:
     """Write a file atomically, readable by its owner only."""
     path.parent.mkdir(mode=0o700, exist_ok=True)
-    handle, temporary = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
+    descriptor, temp_path = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
     try:
-        with os.fdopen(handle, "wb") as stream:
+        with os.fdopen(descriptor, "wb") as stream:
             stream.write(content)
-        Path(temporary).replace(path)
+        Path(temp_path).replace(path)
     except BaseException:
         with contextlib.suppress(OSError):
-            Path(temporary).unlink()
+            Path(temp_path).unlink()
         raise
 
 
-def _parent() -> Path:
+def _temp_root() -> Path:
     runtime = os.environ.get("XDG_RUNTIME_DIR", "")
     return Path(runtime) if runtime and os.access(runtime, os.W_OK) else Path(tempfile.gettempdir())
 
 
-def _sweep(parent: Path) -> None:
-    """Remove our own folders of runs that were killed: they hold a login, and Secrets in plain text."""
-    for path in parent.glob(f"{PREFIX}*"):
-        # Whatever a folder of that name holds, it does not stop a run.
+def _remove_abandoned(parent: Path) -> None:
+    """Remove the directories of this user's killed runs, which contain credentials and plaintext Secrets."""
+    for path in parent.glob(f"{RUN_DIRECTORY_PREFIX}*"):
+        # A cleanup error must not fail the run.
         with contextlib.suppress(OSError):
-            if path.stat().st_uid == os.getuid() and _abandoned(path):
+            if path.stat().st_uid == os.getuid() and _is_abandoned(path):
                 shutil.rmtree(path, ignore_errors=True)
 
 
-def _abandoned(path: Path) -> bool:
-    """At once when the run's process on this host is gone; after a day when nothing tells which process it was."""
+def _is_abandoned(path: Path) -> bool:
+    """Return whether the owner process has exited. Without a known owner, check if the directory is a day old."""
     try:
-        owner = json.loads((path / _OWNER).read_bytes())
+        owner = json.loads((path / _OWNER_FILE).read_bytes())
         host, pid = owner["host"], int(owner["pid"])
     except (OSError, ValueError, TypeError, KeyError):
         host, pid = "", 0
     if pid > 0 and host == platform.node():
-        # A step outlives its ansible-playbook by a moment.
-        return not process_lives(pid) and not is_in_use(path)
+        # A task can briefly outlive its ansible-playbook process.
+        return not is_process_alive(pid) and not is_directory_in_use(path)
     return time.time() - path.stat().st_mtime > ABANDONED_AFTER_SECONDS

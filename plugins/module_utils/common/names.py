@@ -1,24 +1,23 @@
-"""The names that the collection puts into clusters: labels, annotations, managers, kinds it protects.
+"""Names that the collection uses in clusters: labels, annotations, field managers and protected kinds.
 
-They are a contract with clusters that already run (and with the original engine, whose group, label and
-annotations they are): changing one is a migration, not an edit.
+Existing clusters depend on these values, so changing one requires a migration.
 """
 
 from __future__ import annotations
 
 import re
 
-RECORD_GROUP = "rendimiento.ai"
-RECORD_VERSION = "v1alpha1"
-RECORD_KIND = "Addon"
-RECORD_PLURAL = "addons"
-RECORD_CRD = f"{RECORD_PLURAL}.{RECORD_GROUP}"
+ADDON_GROUP = "rendimiento.ai"
+ADDON_VERSION = "v1alpha1"
+ADDON_KIND = "Addon"
+ADDON_PLURAL = "addons"
+ADDON_CRD_NAME = f"{ADDON_PLURAL}.{ADDON_GROUP}"
 
 FIELD_MANAGER = "rendimiento-addons"
-ACTING_ACCOUNT = "rendimiento-addons"
-PLATFORM_ROLE = f"{ACTING_ACCOUNT}-platform"
-PREVIEWER_ROLE = f"{ACTING_ACCOUNT}-previewer"
-VIEWER_ROLE = f"{ACTING_ACCOUNT}-viewer"
+IMPERSONATED_SERVICE_ACCOUNT = "rendimiento-addons"
+PLATFORM_ROLE = f"{IMPERSONATED_SERVICE_ACCOUNT}-platform"
+PREVIEWER_ROLE = f"{IMPERSONATED_SERVICE_ACCOUNT}-previewer"
+VIEWER_ROLE = f"{IMPERSONATED_SERVICE_ACCOUNT}-viewer"
 RBAC_GROUP = "rbac.authorization.k8s.io"
 DEFAULT_STATE_NAMESPACE = "rendimiento-system"
 
@@ -27,8 +26,8 @@ HOOK_LABEL = "rendimiento.ai/hook-of"
 GITOPS_LABEL = "rendimiento.ai/gitops"
 STATE_LABEL = "rendimiento.ai/state-of"
 STATE_SECRET_TYPE = "rendimiento.ai/state"
-KEY_SECRET = "addon-key"
-KEY_FIELD = "key"
+HMAC_KEY_SECRET = "addon-key"
+HMAC_KEY_FIELD = "key"
 
 SOURCE_ANNOTATION = "rendimiento.ai/source"
 SOURCE_BLOB_ANNOTATION = "rendimiento.ai/source-blob"
@@ -43,8 +42,8 @@ HOOK_ATTEMPT_ANNOTATION = "rendimiento.ai/hook-attempt"
 PROCESS_ANNOTATION = "rendimiento.ai/process"
 ADOPT_ANNOTATION = "rendimiento.ai/adopt"
 
-OWN_PREFIX = f"{RECORD_GROUP}/"
-"""Of all labels and annotations that mean something to the collection."""
+RESERVED_PREFIX = f"{ADDON_GROUP}/"
+"""Prefix of the collection's own labels and annotations."""
 
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 HOOK_ANNOTATION = "helm.sh/hook"
@@ -53,18 +52,18 @@ HOOK_DELETE_ANNOTATION = "helm.sh/hook-delete-policy"
 HOOK_LOG_ANNOTATION = "helm.sh/hook-output-log-policy"
 LOCAL_CONFIG_ANNOTATION = "config.kubernetes.io/local-config"
 
-STATE_OBJECTS: tuple[tuple[str, str, str], ...] = (
-    ("apiextensions.k8s.io", "CustomResourceDefinition", re.escape(RECORD_CRD)),
-    ("apiregistration.k8s.io", "APIService", rf"[^.]*\.{re.escape(RECORD_GROUP)}"),
-    (RBAC_GROUP, "ClusterRoleBinding", rf"{ACTING_ACCOUNT}(-platform|-previewer|-viewer)?"),
-    (RBAC_GROUP, "ClusterRole", rf"{ACTING_ACCOUNT}-(platform|previewer|viewer)"),
-    (RBAC_GROUP, "RoleBinding", rf"{ACTING_ACCOUNT}-(platform|previewer)"),
-    (RBAC_GROUP, "Role", rf"{ACTING_ACCOUNT}-(platform|previewer)"),
-    ("", "ServiceAccount", ACTING_ACCOUNT),
-    ("", "Secret", rf"{KEY_SECRET}|addon-.*-(tombstone|applied)"),
+RESERVED_OBJECTS: tuple[tuple[str, str, str], ...] = (
+    ("apiextensions.k8s.io", "CustomResourceDefinition", re.escape(ADDON_CRD_NAME)),
+    ("apiregistration.k8s.io", "APIService", rf"[^.]*\.{re.escape(ADDON_GROUP)}"),
+    (RBAC_GROUP, "ClusterRoleBinding", rf"{IMPERSONATED_SERVICE_ACCOUNT}(-platform|-previewer|-viewer)?"),
+    (RBAC_GROUP, "ClusterRole", rf"{IMPERSONATED_SERVICE_ACCOUNT}-(platform|previewer|viewer)"),
+    (RBAC_GROUP, "RoleBinding", rf"{IMPERSONATED_SERVICE_ACCOUNT}-(platform|previewer)"),
+    (RBAC_GROUP, "Role", rf"{IMPERSONATED_SERVICE_ACCOUNT}-(platform|previewer)"),
+    ("", "ServiceAccount", IMPERSONATED_SERVICE_ACCOUNT),
+    ("", "Secret", rf"{HMAC_KEY_SECRET}|addon-.*-(tombstone|applied)"),
     ("coordination.k8s.io", "Lease", r"addon-.*"),
 )
-"""Group, kind and pattern of the name of what the collection itself works with; in namespaces only the state one's."""
+"""Group, kind and name pattern of the collection's own objects, cluster-scoped or in the state namespace."""
 
 PROTECTED_KINDS: frozenset[tuple[str, str]] = frozenset(
     {
@@ -73,9 +72,9 @@ PROTECTED_KINDS: frozenset[tuple[str, str]] = frozenset(
         ("", "PersistentVolumeClaim"),
         ("", "PersistentVolume"),
         ("storage.k8s.io", "StorageClass"),
-        # A backup may be nothing but this: by default, what it names at the storage goes with it.
+        # A snapshot may be the only backup, and by default deleting it also deletes the stored data.
         ("snapshot.storage.k8s.io", "VolumeSnapshot"),
         ("snapshot.storage.k8s.io", "VolumeSnapshotContent"),
     }
 )
-"""Group and kind of what is never deleted automatically: with these goes data that nobody can bring back."""
+"""Kinds that are never deleted automatically, because deleting them can destroy data permanently."""

@@ -1,7 +1,7 @@
-"""Starts a program within bounds: how long it may take, how much memory it may use, how much it may write.
+"""Run a subprocess with limits on time, memory and output.
 
-What it writes goes to files, so that it is measured before any of it is in memory. Where the system has no limits for
-a process that runs (all but Linux), only time and what is read are bounded.
+Output goes to temporary files, so its size can be checked before reading. Resource limits require Linux. On other
+systems, only the timeout and the read limit apply.
 """
 
 from __future__ import annotations
@@ -20,98 +20,99 @@ from pathlib import Path
 from typing import IO
 
 MIB = 1024 * 1024
-LARGEST_FILE = 512 * MIB
+MAX_FILE_SIZE = 512 * MIB
 
-_ERRORS_READ = 64 * 1024
-"""Of standard error: it is looked through with regular expressions, and nobody reads more."""
-
-
-class NotStartedError(Exception):
-    """The system can't start the program; the text says why."""
+_MAX_STDERR_BYTES = 64 * 1024
+"""Standard error is truncated to this size because callers search it with regular expressions."""
 
 
-class TooMuchError(Exception):
-    """The program wrote more than is read of it."""
+class ProcessStartError(Exception):
+    """The operating system could not start the command."""
 
 
-@dataclass(frozen=True, slots=True)
-class Limits:
-    """``memory`` and ``largest_file`` are in bytes; ``None``: not bounded."""
-
-    seconds: int
-    memory: int | None = None
-    largest_file: int | None = LARGEST_FILE
+class OutputTooLargeError(Exception):
+    """The output of a command exceeds the read limit."""
 
 
 @dataclass(frozen=True, slots=True)
-class Ended:
-    """A program that ended by itself: its exit code, and what it wrote."""
+class ProcessLimits:
+    """Limits for a subprocess, in seconds and bytes. `None` means unlimited."""
 
-    code: int
-    output: IO[bytes]
-    errors: str
+    timeout: int
+    max_memory: int | None = None
+    max_file_size: int | None = MAX_FILE_SIZE
 
-    def read(self, most: int) -> bytes:
-        """:raises TooMuchError: the output is larger than that; none of it was read."""
-        if os.fstat(self.output.fileno()).st_size > most:
-            raise TooMuchError
-        return self.output.read()
+
+@dataclass(frozen=True, slots=True)
+class ProcessResult:
+    """The exit code and output of a subprocess."""
+
+    returncode: int
+    stdout: IO[bytes]
+    stderr: str
+
+    def read_stdout(self, max_bytes: int) -> bytes:
+        """Return standard output, or raise `OutputTooLargeError` if the output is larger than `max_bytes`."""
+        if os.fstat(self.stdout.fileno()).st_size > max_bytes:
+            raise OutputTooLargeError
+        return self.stdout.read()
 
 
 @contextmanager
-def ended(
+def run_subprocess(
     command: Sequence[str],
-    limits: Limits,
+    limits: ProcessLimits,
     *,
     environment: Mapping[str, str],
-    folder: Path | None = None,
-    given: IO[bytes] | None = None,
-    leaves_others: bool = False,
-) -> Iterator[Ended]:
-    """Run a program to its end.
+    cwd: Path | None = None,
+    stdin: IO[bytes] | None = None,
+    keep_children: bool = False,
+) -> Iterator[ProcessResult]:
+    """Run a command to completion, then kill its remaining child processes unless `keep_children` is set.
 
-    :param given: its standard input. :param leaves_others: what it started may outlive it.
-    :raises NotStartedError: it can't be started. :raises subprocess.TimeoutExpired: it was killed for its time.
+    Raises:
+        ProcessStartError: The command could not start.
+        subprocess.TimeoutExpired: The command timed out and was killed.
     """
-    # Not pipes: what it leaves running would hold them open.
-    with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
+    # Use files because a surviving child process would keep a pipe open.
+    with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
         try:
             process = subprocess.Popen(
                 command,
-                cwd=folder,
+                cwd=cwd,
                 env=dict(environment),
-                stdin=given or subprocess.DEVNULL,
-                stdout=output,
-                stderr=errors,
-                # A group of its own, to end all of it; and no terminal to ask for a password on.
+                stdin=stdin or subprocess.DEVNULL,
+                stdout=stdout,
+                stderr=stderr,
+                # A new session can be killed as a group and has no terminal for password prompts.
                 start_new_session=True,
             )
         except OSError as error:
-            raise NotStartedError(error.strerror) from error
+            raise ProcessStartError(error.strerror) from error
         try:
-            _limit(process.pid, limits)
-            process.wait(limits.seconds)
+            _apply_limits(process.pid, limits)
+            process.wait(limits.timeout)
         finally:
-            if process.poll() is None or not leaves_others:
+            if process.poll() is None or not keep_children:
                 with contextlib.suppress(OSError):
                     os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
-        output.seek(0)
-        errors.seek(0)
-        yield Ended(process.returncode, output, errors.read(_ERRORS_READ).decode("utf-8", "replace"))
+        stdout.seek(0)
+        stderr.seek(0)
+        yield ProcessResult(process.returncode, stdout, stderr.read(_MAX_STDERR_BYTES).decode("utf-8", "replace"))
 
 
-def _limit(process: int, limits: Limits) -> None:
+def _apply_limits(pid: int, limits: ProcessLimits) -> None:
     if sys.platform == "linux":
-        for kind, most in (
-            # Also for a program whose parent was killed, and that nobody ends any more.
-            (resource.RLIMIT_CPU, 2 * limits.seconds),
-            (resource.RLIMIT_AS, limits.memory),
-            (resource.RLIMIT_FSIZE, limits.largest_file),
+        for kind, maximum in (
+            # The CPU limit still applies if this process is killed and cannot enforce the timeout.
+            (resource.RLIMIT_CPU, 2 * limits.timeout),
+            (resource.RLIMIT_AS, limits.max_memory),
+            (resource.RLIMIT_FSIZE, limits.max_file_size),
         ):
-            if most is not None:
-                # It may have ended, or may be another user's by now (setuid).
+            if maximum is not None:
+                # The process may have exited or changed its user (setuid).
                 with contextlib.suppress(OSError):
-                    former = resource.prlimit(process, kind)
-                    bound = min([most, *(one for one in former if one != resource.RLIM_INFINITY)])
-                    resource.prlimit(process, kind, (bound, bound))
+                    current = resource.prlimit(pid, kind)
+                    limit = min([maximum, *(value for value in current if value != resource.RLIM_INFINITY)])
+                    resource.prlimit(pid, kind, (limit, limit))

@@ -1,4 +1,4 @@
-"""What those who watch a run get to read of what takes long: not too often and not too seldom."""
+"""Rate-limit progress messages."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ import time
 from .timeouts import DEFAULT_TIMEOUTS
 
 
-class Pace:
-    """Lets a line of progress pass every ``seconds``, counted from now."""
+class ProgressThrottle:
+    """A limit of one progress message every `interval` seconds. The first interval starts at creation."""
 
-    def __init__(self, seconds: float = DEFAULT_TIMEOUTS.progress) -> None:
-        self._seconds = seconds
-        self._told = time.monotonic()
+    def __init__(self, interval: float = DEFAULT_TIMEOUTS.progress) -> None:
+        self._interval = interval
+        self._last_message = time.monotonic()
 
-    def is_due(self) -> bool:
-        """Whether it is time for one, which counts as told then."""
+    def try_acquire(self) -> bool:
+        """Return whether a message is allowed now and, if so, start the next interval."""
         now = time.monotonic()
-        due = now - self._told >= self._seconds
-        if due:
-            self._told = now
-        return due
+        allowed = now - self._last_message >= self._interval
+        if allowed:
+            self._last_message = now
+        return allowed

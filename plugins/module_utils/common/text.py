@@ -1,19 +1,15 @@
-"""How messages are worded: what a terminal may get, and several things in one line."""
+"""Format, truncate and sanitize strings for messages."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any
 
-# Characters that nobody sees, and that make two texts look alike or a text look like another one.
-#
-# ``str.isprintable`` finds those that control a terminal or the direction of text. It calls printable what a font shows
-# as nothing at all: variation selectors, fillers, joiners.
+_MAX_LINE_LENGTH = 2000
 
-
-# Default_Ignorable_Code_Point of Unicode, and two that are blank although they have a width (a pattern of Braille
-# without dots, a note without head).
+# `str.isprintable` accepts characters that render as blank, so two different strings can look the same. These are
+# Unicode's Default_Ignorable_Code_Point characters, the blank Braille pattern and the null notehead.
 _INVISIBLE = re.compile(
     "[\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f\u2800\u3164"
     "\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufff8\U0001bca0-\U0001bca3\U0001d159\U0001d173-\U0001d17a\U000e0000-\U000e0fff]"
@@ -21,80 +17,87 @@ _INVISIBLE = re.compile(
 
 
 def is_visible(text: str) -> bool:
-    """Whether each character shows, and none does anything else; blanks count as visible."""
+    """Return whether a string is free of control and invisible characters. Spaces count as visible."""
     return text.isprintable() and (text.isascii() or not _INVISIBLE.search(text))
 
 
-def code_of(character: str) -> str:
-    """Such as ``\\u200b``."""
-    number = ord(character)
-    return f"\\u{number:04x}" if number <= 0xFFFF else f"\\U{number:08x}"
+def escape_character(character: str) -> str:
+    r"""Return the escape sequence for a character, such as `\u200b`."""
+    code_point = ord(character)
+    return f"\\u{code_point:04x}" if code_point <= 0xFFFF else f"\\U{code_point:08x}"
 
 
-def with_codes(text: str) -> str:
-    """The text with the code of each character that is not visible."""
-    return with_stand_ins(text, code_of)
+def escape_invisible(text: str) -> str:
+    """Replace each invisible character with its escape sequence."""
+    return replace_invisible(text, escape_character)
 
 
-def with_stand_ins(text: str, stand_in: Callable[[str], str]) -> str:
-    """The text with what stands in for each character that is not visible."""
-    return text if is_visible(text) else "".join(one if is_visible(one) else stand_in(one) for one in text)
+def replace_invisible(text: str, replacement: Callable[[str], str]) -> str:
+    """Replace each invisible character with the result of `replacement`."""
+    return text if is_visible(text) else "".join(char if is_visible(char) else replacement(char) for char in text)
 
 
-_LONGEST = 2000
+def format_list(items: Sequence[str], limit: int) -> str:
+    """Join up to `limit` items and count the rest: `a, b and 3 more`."""
+    suffix = f" and {len(items) - limit} more" if len(items) > limit else ""
+    return ", ".join(items[:limit]) + suffix
 
 
-def listed(texts: Sequence[str], most: int) -> str:
-    """``a, b and 3 more``."""
-    more = f" and {len(texts) - most} more" if len(texts) > most else ""
-    return ", ".join(texts[:most]) + more
+def format_table(rows: Sequence[Sequence[str]], right_aligned: Collection[int] = ()) -> list[str]:
+    """Format rows as aligned columns. `right_aligned` contains column indexes."""
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    aligners = [str.rjust if index in right_aligned else str.ljust for index in range(len(widths))]
+    return [
+        "  ".join(align(cell, width) for align, cell, width in zip(aligners, row, widths, strict=True)).rstrip()
+        for row in rows
+    ]
 
 
-def dotted(parts: Iterable[str | int]) -> str:
-    """The way to a field: ``spec.ports[0].name``."""
+def format_field_path(parts: Iterable[str | int]) -> str:
+    """Format keys and indexes as a field path: `spec.ports[0].name`."""
     return "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in parts).removeprefix(".")
 
 
-def kind_of(value: Any) -> str:
-    """What somebody gave in the place of something else; of numbers and texts, which may be secret, only that."""
+def describe_type(value: Any) -> str:
+    """Describe the type of a value for an error message, without revealing strings or numbers, which may be secret."""
     match value:
         case None:
-            return "nothing"
+            return "null"
         case bool():
             return "true" if value else "false"
         case str():
-            return "text"
+            return "a string"
         case int():
             return "an integer"
         case float():
             return "a number"
         case list():
             return "a list"
-    return "a mapping"
+    return "a map"
 
 
-def printable(text: str) -> str:
-    """One line that does nothing to a terminal and has an end, whatever people or programs wrote into it."""
+def sanitize_line(text: str) -> str:
+    """Convert untrusted input to a single line of limited length that is safe to print in a terminal."""
     line = " ".join(part.strip() for part in text.replace("\t", " ").splitlines())
-    return with_stand_ins(shortened(line, _LONGEST), lambda _one: "\ufffd")
+    return replace_invisible(truncate(line, _MAX_LINE_LENGTH), lambda _char: "\ufffd")
 
 
-def shortened(text: str, most: int) -> str:
-    """At most so many characters; one that was longer ends with an ellipsis."""
-    return text if len(text) <= most else f"{text[: most - 1]}…"
+def truncate(text: str, max_length: int) -> str:
+    """Shorten a string to at most `max_length` characters, ending with an ellipsis if it was longer."""
+    return text if len(text) <= max_length else f"{text[: max_length - 1]}…"
 
 
-def cut(line: str, most: int) -> str:
-    """The line with at most so many of its characters, and how many more there were."""
-    more = len(line) - most
-    return f"{line[:most]}… {more} more characters" if more > 0 else line
+def truncate_with_count(line: str, max_length: int) -> str:
+    """Keep the first `max_length` characters and append the number of omitted characters."""
+    omitted = len(line) - max_length
+    return f"{line[:max_length]}… {omitted} more characters" if omitted > 0 else line
 
 
-def counted(count: int, noun: str) -> str:
-    """``1 object``, ``2 objects``."""
+def format_count(count: int, noun: str) -> str:
+    """Format a count with a regular noun: `1 object`, `2 objects`."""
     return f"{count} {noun}{'' if count == 1 else 's'}"
 
 
-def lines_of(text: str) -> list[str]:
-    """Its lines; ``splitlines`` would also split at the line separators of Unicode, which may stand within a value."""
+def split_lines(text: str) -> list[str]:
+    """Split at newlines only. `str.splitlines` also splits at Unicode line separators, which a value may contain."""
     return text.removesuffix("\n").split("\n") if text else []

@@ -14,21 +14,21 @@ _BACKOFF_FACTOR = 1.5
 
 @dataclass(frozen=True, slots=True)
 class Timeouts:
-    """All values are in seconds. They are not module options: only tests override the defaults."""
+    """Timeouts and intervals in seconds. They are not module options: only tests override the defaults."""
 
     read: float = 65.0
-    """Timeout for a response. The API server gives up after 60 seconds and reports the cause."""
+    """Timeout for a response. The API server times out after 60 seconds and reports the cause."""
     retry_window: float = 30.0
-    """Time after the first attempt of a request in which it may be retried."""
+    """Time during which a request may be retried, measured from the first attempt."""
     retry_backoff: float = 0.2
     """Delay before the first retry of a request. It doubles up to four times."""
     interrupted_request: float = 5.0
-    """Replaces ``read`` and ``retry_window`` while an interrupted run cleans up."""
+    """Replaces `read` and `retry_window` while an interrupted run cleans up."""
 
     lock_duration: float = 60.0
     """Duration of an add-on's Lease, rounded up to whole seconds."""
     lock_wait: float = 75.0
-    """Timeout for acquiring a lock. It exceeds ``lock_duration`` so that a killed run's lock is taken over."""
+    """Timeout for acquiring a lock. It exceeds `lock_duration` so that the lock of a killed run can expire."""
     lock_poll: float = 1.0
     """Interval between attempts to acquire a lock."""
 
@@ -42,7 +42,7 @@ class Timeouts:
     deletion: float = 60.0
     """Timeout for a deleted object to disappear during pruning or bootstrap removal."""
     repeated_deletion: float = 5.0
-    """Replaces ``deletion`` for an object that an earlier run already waited for."""
+    """Replaces `deletion` for an object that an earlier run already waited for."""
     recreate_deletion: float = 10.0
     """Minimum timeout for the old object to disappear before it is recreated."""
     deletion_poll: float = 0.3
@@ -53,9 +53,9 @@ class Timeouts:
     suspended_grace: float = 3.0
     """Time a hook Job may stay suspended. Queues such as Kueue suspend every Job briefly."""
     rejected_pods_grace: float = 30.0
-    """Time the pods of a hook Job or a ReplicaSet may be rejected before it counts as failed."""
+    """Time after which a hook Job or a ReplicaSet fails if the API server keeps rejecting its pods."""
     rollout_grace: float = 60.0
-    """Time a Deployment that had already exceeded its progress deadline gets to recover."""
+    """Recovery time for a Deployment that had already exceeded its progress deadline."""
     pod_check: float = 10.0
     """Delay before and between checks of the pods of a workload that is not ready."""
     event_check: float = 2.0
@@ -81,11 +81,11 @@ def poll_until(
     sleep: Callable[[float], bool | None] = time.sleep,
     now: Callable[[], float] = time.monotonic,
 ) -> T:
-    """Call ``read`` at least once, until ``done`` accepts its result or ``timeout`` expires. Return the last result.
+    """Call `read` at least once, until `done` accepts its result or `timeout` expires. Return the last result.
 
-    :param max_interval: if greater than ``interval``, the interval grows up to this value.
-    :param on_retry: called before each further read with the last result and the seconds elapsed when it was read.
-    :param sleep: ends the polling early by returning true, as ``threading.Event.wait`` does.
+    The interval grows up to `max_interval`, if `max_interval` is greater than `interval`. Before each retry, `on_retry`
+    receives the last result and the elapsed seconds. `sleep` can stop the polling by returning true, as
+    `threading.Event.wait` does.
     """
     start = now()
     while True:

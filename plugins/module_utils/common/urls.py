@@ -1,6 +1,6 @@
-"""Which URLs of repositories may be given: transports that are not open to everybody on the way, and no credentials.
+"""Validate repository URLs: require a secure transport and reject embedded credentials.
 
-Nothing of a URL that is refused is ever repeated: it may hold a secret.
+Messages never include a rejected URL, because the URL may contain a secret.
 """
 
 from __future__ import annotations
@@ -11,8 +11,9 @@ from dataclasses import dataclass
 from urllib.parse import unquote, urlsplit
 
 _LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
-_EXPECTED_GIT = "expected the URL of a git repository"
-# ssh, and what it is told to start, may give a name to a shell.
+_INVALID_GIT_URL = "invalid git repository URL"
+_QUERY_OR_FRAGMENT = "the URL must not contain a query (?) or fragment (#)"
+# ssh can pass host and user names to a shell, for example in ProxyCommand.
 _HOST = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]*)?")
 _USER = re.compile(r"([A-Za-z0-9._+@][A-Za-z0-9._+@-]*)?")
 _SCP_LIKE = re.compile(r"([\w.+-]+@)?\w[\w.-]*:.+", re.ASCII)
@@ -20,33 +21,35 @@ _SCP_LIKE_PASSWORD = re.compile(r"[^@/]*:[^/]*@")
 
 
 @dataclass(frozen=True, slots=True)
-class UrlFault:
-    """What is wrong with a URL, and what to do: clauses."""
+class UrlProblem:
+    """The error message and hint for an invalid URL."""
 
-    problem: str
+    message: str
     hint: str = ""
 
 
-_CREDENTIALS = UrlFault("no credentials in a URL", "remove the part before the @, and the secret from the history")
+_CREDENTIALS = UrlProblem(
+    "the URL must not contain credentials", "remove the credentials from the URL and the git history"
+)
 
 
-def chart_repository_fault(url: str) -> UrlFault | None:
-    """``https://``, ``oci://``, and ``http://`` on this host."""
+def find_chart_url_problem(url: str) -> UrlProblem | None:
+    """Validate a chart repository URL. Accept `https://`, `oci://`, and `http://` on the loopback interface."""
 
-    def allowed(scheme: str, host: str) -> bool:
+    def is_allowed(scheme: str, host: str) -> bool:
         return scheme in ("https", "oci") or (scheme == "http" and host in _LOOPBACK)
 
-    fault = _fault(url, allowed, UrlFault("expected an https:// or oci:// URL"))
-    if not fault and ("?" in url or "#" in url):
-        # A token often stands there.
-        return UrlFault("no ? and no # in the URL of a chart repository", "give the login to helm repo add")
-    return fault
+    problem = _find_problem(url, is_allowed, UrlProblem("expected an https:// or oci:// URL"))
+    if not problem and ("?" in url or "#" in url):
+        # A query string often contains a token.
+        return UrlProblem(_QUERY_OR_FRAGMENT, "pass credentials to helm repo add instead")
+    return problem
 
 
-def git_repository_fault(repo: str) -> UrlFault | None:
-    """``https://``, ``ssh://``, ``git@host:path``, ``file:///``, ``http://`` on this host; or the path of a folder."""
+def find_git_url_problem(repo: str) -> UrlProblem | None:
+    """Validate a git URL. Accept `https://`, `ssh://`, `git@host:path`, `file:///`, loopback `http://` and paths."""
 
-    def allowed(scheme: str, host: str) -> bool:
+    def is_allowed(scheme: str, host: str) -> bool:
         if not repo.startswith(f"{scheme}://") or host.startswith("-"):
             return False
         return (
@@ -55,36 +58,38 @@ def git_repository_fault(repo: str) -> UrlFault | None:
             or (scheme == "file" and repo.startswith("file:///"))
         )
 
-    # git takes what starts with - for an option, and transport::address runs a program (git-remote-ext).
+    # git treats a leading "-" as an option, and transport::address can run a command (git-remote-ext).
     if repo.startswith("-") or "::" in repo.partition("/")[0] or "\\" in repo or not repo.isprintable() or " " in repo:
-        return UrlFault(_EXPECTED_GIT)
+        return UrlProblem(_INVALID_GIT_URL)
     if "://" in repo:
-        fault = _fault(repo, allowed, UrlFault(_EXPECTED_GIT, "use https://, ssh://, file:/// or git@host:path"))
-        if not fault and ("?" in repo or "#" in repo):
-            return UrlFault("no ? and no # in the URL of a git repository", "give a branch, tag or commit as revision")
-        return fault
+        problem = _find_problem(
+            repo, is_allowed, UrlProblem(_INVALID_GIT_URL, "use https://, ssh://, file:/// or git@host:path")
+        )
+        if not problem and ("?" in repo or "#" in repo):
+            return UrlProblem(_QUERY_OR_FRAGMENT, 'use the "revision" field to select a branch, tag or commit')
+        return problem
     if _SCP_LIKE_PASSWORD.match(repo):
         return _CREDENTIALS
     if ":" in repo.partition("/")[0] and not _SCP_LIKE.fullmatch(repo):
-        return UrlFault(_EXPECTED_GIT)
+        return UrlProblem(_INVALID_GIT_URL)
     return None
 
 
 def is_scp_like(repo: str) -> bool:
-    """``git@host:path``: a colon before the first slash, as git tells it from the path of a folder."""
+    """Return whether a URL has the form `git@host:path`, which git detects by a colon before the first slash."""
     return "://" not in repo and ":" in repo.partition("/")[0]
 
 
-def _fault(url: str, allowed: Callable[[str, str], bool], otherwise: UrlFault) -> UrlFault | None:
+def _find_problem(url: str, is_allowed: Callable[[str, str], bool], default: UrlProblem) -> UrlProblem | None:
     try:
         parts = urlsplit(url)
         host, user, password = parts.hostname or "", parts.username, parts.password
-        bad = not parts.scheme or (not host and parts.scheme != "file") or not allowed(parts.scheme, host)
-        named = _HOST.fullmatch(parts.netloc.rpartition("@")[2]) or parts.scheme == "file"
-        bad = bad or not named or not _USER.fullmatch(unquote(user or ""))
-        _ = parts.port  # of https://user:pass/word@host it is "pass"
+        invalid = not parts.scheme or (not host and parts.scheme != "file") or not is_allowed(parts.scheme, host)
+        valid_host = _HOST.fullmatch(parts.netloc.rpartition("@")[2]) or parts.scheme == "file"
+        invalid = invalid or not valid_host or not _USER.fullmatch(unquote(user or ""))
+        _ = parts.port  # Raises ValueError for https://user:pass/word@host, where the port is "pass".
     except ValueError:
-        return _CREDENTIALS if "@" in url else otherwise
+        return _CREDENTIALS if "@" in url else default
     if password is not None or (user is not None and parts.scheme != "ssh"):
         return _CREDENTIALS
-    return otherwise if bad or not url.isprintable() or " " in url else None
+    return default if invalid or not url.isprintable() or " " in url else None

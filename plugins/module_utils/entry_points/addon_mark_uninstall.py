@@ -1,11 +1,11 @@
-"""``addon_mark_uninstall``: sets the mark by which a removed definition is uninstalled, or takes it back."""
+"""The entry point of `addon_mark_uninstall`."""
 
 from __future__ import annotations
 
-from ..common.text import printable
-from ..engine.uninstall.request import set_marks
+from ..common.text import sanitize_line
+from ..engine.uninstall.request import set_uninstall_requests
 from .base import Invocation, Parameters, Result
-from .options import ACCESS_SPEC, access_options
+from .options import ACCESS_SPEC, parse_access_options
 
 ARGUMENT_SPEC = {
     **ACCESS_SPEC,
@@ -17,13 +17,17 @@ RETURNS = ("marked", "files")
 
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
-    access, present = access_options(parameters, invocation), parameters["state"] == "present"
-    names = [name for name in parameters["name"] if name]
-    files, changed = set_marks(access, names, present=present, check=invocation.check, timeouts=invocation.timeouts)
-    marked = "would be marked" if invocation.check else "marked"
-    lines = [f"{name}: {marked}; the first sync after {file} left git uninstalls it" for name, file in files.items()]
+    """Set or withdraw the uninstall requests of add-ons."""
+    files, changed = set_uninstall_requests(
+        parse_access_options(parameters, invocation),
+        [name for name in parameters["name"] if name],
+        present=parameters["state"] == "present",
+        check_mode=invocation.check_mode,
+        timeouts=invocation.timeouts,
+    )
+    status = "would request the uninstall" if invocation.check_mode else "uninstall requested"
     return Result(
         changed=changed,
         values={"marked": list(files), "files": list(files.values())},
-        report=[printable(line) for line in lines],
+        report=[sanitize_line(f"{name}: {status}. Remove {file} from git, then sync.") for name, file in files.items()],
     )

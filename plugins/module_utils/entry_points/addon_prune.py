@@ -1,11 +1,11 @@
-"""``addon_prune``: deletes what left the source, with proof; what is protected or has a keep policy is reported."""
+"""The entry point of `addon_prune`."""
 
 from __future__ import annotations
 
-from ..engine.prune.pruner import due_deletions, kept_objects, prune
-from ..engine.run.context import open_session
-from ..engine.run.dependencies import stored_plan
-from .base import Invocation, Parameters, Result, diff_of
+from ..engine.prune.pruner import list_kept_objects, list_pending_deletions, prune
+from ..engine.report.ansible_diff import build_ansible_diff
+from ..engine.run.context import AddonContext
+from .base import Invocation, Parameters, Result, run_step
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = STEP_SPEC
@@ -14,14 +14,21 @@ RETURNS = ("deleted", "kept", "diff")
 
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
-    session, name = open_session(parameters["run"]), parameters["name"]
-    plan, outcome = stored_plan(session, name), session.directory.outcome(name)
-    items = due_deletions(plan, outcome) if invocation.check else prune(session, name, invocation.progress)
-    return Result(
-        changed=bool(items),
-        values={
-            "deleted": [str(item.key) for item in items],
-            "kept": [{"object": str(item.key), "reason": item.reason} for item in kept_objects(plan, outcome)],
-        },
-        diff=diff_of(items) if invocation.diff else [],
-    )
+    """Delete the objects that were removed from an add-on's source."""
+
+    def step(addon: AddonContext) -> Result:
+        plan, result = addon.require_plan(), addon.load_result()
+        items = list_pending_deletions(plan, result) if invocation.check_mode else prune(addon)
+        return Result(
+            changed=bool(items),
+            values={
+                "deleted": [str(item.key) for item in items],
+                "kept": [
+                    {"object": str(kept.key), "reason": kept.reason.code.value, "message": str(kept.reason)}
+                    for kept in list_kept_objects(plan, result)
+                ],
+            },
+            diff=build_ansible_diff(items) if invocation.diff_mode else [],
+        )
+
+    return run_step(parameters, invocation, step)

@@ -1,10 +1,10 @@
-"""``addon_render``: one add-on to a bundle file."""
+"""The entry point of `addon_render`."""
 
 from __future__ import annotations
 
-from ..engine.run.context import open_session
-from ..engine.sync.prepare import render
-from .base import Invocation, Parameters, Result
+from ..engine.run.context import AddonContext
+from ..engine.sync.prepare import render_addon
+from .base import Invocation, Parameters, Result, run_step
 from .options import STEP_SPEC
 
 ARGUMENT_SPEC = STEP_SPEC
@@ -13,19 +13,23 @@ RETURNS = ("path", "source", "commit", "revision", "digest", "objects", "hooks",
 
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
-    session = open_session(parameters["run"])
-    bundle = render(session, parameters["name"], invocation.progress)
+    """Render an add-on to a bundle."""
+    return run_step(parameters, invocation, _render)
+
+
+def _render(addon: AddonContext) -> Result:
+    bundle = render_addon(addon)
     return Result(
         values={
-            "path": str(session.directory.path / "bundle" / f"{bundle.name}.json"),
+            "path": str(addon.directory.path / "bundle" / f"{addon.name}.json"),
             "source": bundle.source_kind,
             "commit": bundle.commit,
             "revision": bundle.revision,
             "digest": bundle.digest,
             "objects": len(bundle.objects),
-            "hooks": [str(item.key) for item in bundle.hooks],
+            "hooks": [str(hook.key) for hook in bundle.hooks],
             "from_cache": bundle.from_cache,
-            "started": bundle.started,
+            "started": bundle.commands_run,
         },
-        warnings=[f"add-on {bundle.name}: {text}" for text in bundle.warnings],
+        warnings=[f"add-on {addon.name}: {warning}" for warning in bundle.warnings],
     )

@@ -1,29 +1,32 @@
-"""``addon_request_sync``: lets the reviewed changes of add-ons with ``manualSync`` through."""
+"""The entry point of `addon_request_sync`."""
 
 from __future__ import annotations
 
-from ..addon.reviewed_plan import read_expectation
-from ..common.text import printable
+from ..addon.reviewed_plan import load_expected_plan
+from ..common.text import sanitize_line
 from ..engine.gates.sync_request import request_sync
 from .base import Invocation, Parameters, Result
-from .options import ACCESS_SPEC, EXPECTATION_SPEC, access_options
+from .options import ACCESS_SPEC, REVIEWED_PLAN_SPEC, parse_access_options
 
-ARGUMENT_SPEC = {**ACCESS_SPEC, **EXPECTATION_SPEC, "name": {"type": "str", "default": ""}}
+ARGUMENT_SPEC = {**ACCESS_SPEC, **REVIEWED_PLAN_SPEC, "name": {"type": "str", "default": ""}}
 
 RETURNS = ("requests",)
 
 
 def call(parameters: Parameters, invocation: Invocation) -> Result:
-    reviewed = read_expectation(parameters["expect_plan"], parameters["expect_digest"])
-    made = request_sync(
-        access_options(parameters, invocation),
+    """Approve the pending changes of add-ons that have `manualSync`."""
+    reviewed_plan = load_expected_plan(parameters["expect_plan"], parameters["expect_digest"])
+    requests = request_sync(
+        parse_access_options(parameters, invocation),
         parameters["name"],
-        reviewed,
-        check=invocation.check,
+        reviewed_plan,
+        check_mode=invocation.check_mode,
         timeouts=invocation.timeouts,
     )
+    approved = [request for request in requests if request.digest]
+    lines = [sanitize_line(f"{request.name}: {request.message}") for request in requests]
     return Result(
-        changed=any(one.changed for one in made),
-        values={"requests": {one.name: {"number": one.number, "digest": one.digest} for one in made if one.digest}},
-        report=[printable(f"{one.name}: {one.message}") for one in made] or ["no reviewed add-on waits for a request"],
+        changed=any(request.changed for request in requests),
+        values={"requests": {entry.name: {"number": entry.number, "digest": entry.digest} for entry in approved}},
+        report=lines or ["No add-on in the reviewed plan is waiting for approval."],
     )

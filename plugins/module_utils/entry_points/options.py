@@ -1,4 +1,4 @@
-"""Options that several modules have in common, as argument specs, and what they become."""
+"""Argument specs that several modules share, and strict type checks for arguments."""
 
 from __future__ import annotations
 
@@ -9,16 +9,18 @@ from ansible.module_utils.basic import env_fallback
 
 from ..common.errors import OptionError
 from ..common.names import DEFAULT_STATE_NAMESPACE
-from ..common.text import kind_of
-from ..k8s.api.auth import AccessOptions
+from ..common.text import describe_type
+from ..k8s.api.auth import ConnectionOptions
 from .base import Invocation, Parameters
+
+_TYPE_NAMES = {"str": "a string", "int": "an integer", "list": "a list"}
 
 
 def _from_environment(*names: str) -> dict[str, Any]:
     return {"fallback": (env_fallback, list(names))}
 
 
-# The names and the environment variables of kubernetes.core, which AWX sets, too.
+# The options and environment variables match kubernetes.core. AWX sets these variables.
 ACCESS_SPEC: dict[str, Any] = {
     "kubeconfig": {"type": "path", **_from_environment("K8S_AUTH_KUBECONFIG")},
     "context": {"type": "str", **_from_environment("K8S_AUTH_CONTEXT")},
@@ -44,60 +46,61 @@ STATE_NAMESPACE_SPEC: dict[str, Any] = {
     "state_namespace": {"type": "str", "default": DEFAULT_STATE_NAMESPACE},
 }
 
-EXPECTATION_SPEC: dict[str, Any] = {"expect_plan": {"type": "raw"}, "expect_digest": {"type": "raw"}}
+REVIEWED_PLAN_SPEC: dict[str, Any] = {"expect_plan": {"type": "raw"}, "expect_digest": {"type": "raw"}}
 
 RUN_SPEC: dict[str, Any] = {"run": {"type": "path", "required": True}}
 
 STEP_SPEC: dict[str, Any] = {**RUN_SPEC, "name": {"type": "str", "required": True}}
 
-
 FILE_OPTIONS = ("kubeconfig", "ca_cert", "client_cert", "client_key")
-"""Those that name files which may be encrypted with ansible-vault; the first names several, as ``KUBECONFIG`` does."""
+"""The options whose files may be encrypted with ansible-vault. `kubeconfig` can list several, as `KUBECONFIG` does."""
 
 
-def access_options(parameters: Parameters, invocation: Invocation) -> AccessOptions:
-    """Where the cluster is and how to log in; an empty text is the same as none, as role variables give it."""
-    given: dict[str, Any] = {name: None if parameters[name] == "" else parameters[name] for name in ACCESS_SPEC}
-    return AccessOptions(**given, decrypted=dict(invocation.decrypted))
+def parse_access_options(parameters: Parameters, invocation: Invocation) -> ConnectionOptions:
+    """Return the connection options. An empty string, which is the default of the role variables, counts as unset."""
+    options: dict[str, Any] = {name: None if parameters[name] == "" else parameters[name] for name in ACCESS_SPEC}
+    return ConnectionOptions(**options, decrypted=dict(invocation.decrypted_files))
 
 
-def refuse_wrong_types(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> None:
-    """Refuse what Ansible would make a text, an integer or a list of by guessing. What it refuses itself is left to it.
+def validate_argument_types(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> None:
+    """Reject the values that Ansible would silently convert to a string, an integer or a list.
 
-    To YAML, and to a template, ``1.10`` is 1.1, ``0123`` is 83 and ``on`` is true: as text each would be another tag,
-    context or password than the one that was meant. Definition files are as strict.
+    YAML reads `1.10` as 1.1, `0123` as 83 and `on` as true. Converting such a value back to a string would produce a
+    different tag, context or password.
 
-    :raises OptionError: all of them at once.
+    Raises:
+        OptionError: At least one value has the wrong type. The error lists all of them.
     """
-    faults = list(_wrong_types(spec, arguments, ""))
-    if faults:
-        hint = 'put quotes around it; what a template gives becomes text with "| string"'
-        message = "; ".join(f"{path}: expected {expected}, got {found}" for path, expected, found in faults)
-        raise OptionError(message, hint=hint if any(expected == "text" for _, expected, _ in faults) else "")
+    if errors := list(_check_options(spec, arguments, "")):
+        needs_string = any(expected == "str" for _, expected, _ in errors)
+        raise OptionError(
+            "; ".join(
+                f"{path}: expected {_TYPE_NAMES[expected]}, got {describe_type(value)}"
+                for path, expected, value in errors
+            ),
+            hint='quote the value, or add "| string" to the template' if needs_string else "",
+        )
 
 
-def _wrong_types(spec: Mapping[str, Any], arguments: Mapping[str, Any], place: str) -> Iterator[tuple[str, str, str]]:
-    for option, one in spec.items():
-        for name in (option, *one.get("aliases", ())):
-            if name in arguments:
-                yield from _wrong_type(one, arguments[name], f"{place}{name}")
+def _check_options(
+    spec: Mapping[str, Any], arguments: Mapping[str, Any], prefix: str
+) -> Iterator[tuple[str, str, Any]]:
+    for option, option_spec in spec.items():
+        for name in (option, *option_spec.get("aliases", ())):
+            yield from _check_value(option_spec, arguments.get(name), f"{prefix}{name}")
 
 
-def _wrong_type(spec: Mapping[str, Any], value: Any, path: str) -> Iterator[tuple[str, str, str]]:
+def _check_value(spec: Mapping[str, Any], value: Any, path: str) -> Iterator[tuple[str, str, Any]]:
+    """Yield the path, expected type and value of each mismatch."""
     match spec["type"], value:
         case _, None:
             return
-        case (("str" | "path"), str()):
-            return
-        case (("str" | "path"), _):
-            yield path, "text", kind_of(value)
-        case "int", bool():
-            yield path, "an integer", kind_of(value)
-        case "list", bool() | int() | float():
-            yield path, "a list", kind_of(value)
+        case (("str" | "path"), _) if not isinstance(value, str):
+            yield path, "str", value
+        case ("int", bool()) | ("list", bool() | int() | float()):
+            yield path, spec["type"], value
         case "list", list():
-            element = {**spec, "type": spec["elements"]}
-            for number, each in enumerate(value):
-                yield from _wrong_type(element, each, f"{path}[{number}]")
+            for index, element in enumerate(value):
+                yield from _check_value({**spec, "type": spec["elements"]}, element, f"{path}[{index}]")
         case "dict", dict():
-            yield from _wrong_types(spec["options"], value, f"{path}.")
+            yield from _check_options(spec["options"], value, f"{path}.")

@@ -1,4 +1,4 @@
-"""Signals while a step works: it ends what it is at, and gives back the lock that it works under."""
+"""Stop a step on SIGINT or SIGTERM, and release the locks of its run."""
 
 from __future__ import annotations
 
@@ -10,53 +10,56 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any
 
-from ..engine.sync.reconcile import end_interrupted
-from ..k8s.api.transport import break_off_all
+from ..engine.sync.reconcile import clean_up_interrupted_run
+from ..k8s.api.connections import abort_all_connections
 
 _SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
-_SECONDS_TO_END = 3.0
-"""For what is under way when a signal comes; then its connections are broken off, which the next run can cope with."""
+_GRACE_SECONDS = 3.0
+"""The time that requests in flight get to finish after a signal, before their connections are aborted."""
 
 
 @contextmanager
-def interruptible(run: str | None) -> Iterator[None]:
-    """Ends the run in an orderly way when a signal says so, or when the process that started this one is gone.
+def handle_interrupts(run_path: str | None) -> Iterator[None]:
+    """Clean up the run if a signal arrives or the parent process exits during the step.
 
-    :param run: the run directory, if there is one yet.
-    :raises KeyboardInterrupt: after a signal, once everything is given back; the process is to end as it would have.
+    Args:
+        run_path: The run directory, or None if the step has none.
+
+    Raises:
+        KeyboardInterrupt: A signal arrived, and the cleanup has finished.
     """
-    parent = os.getppid()
-    # In a thread: main, which the signal interrupts, may hold any lock.
-    late = threading.Timer(_SECONDS_TO_END, break_off_all)
-    late.daemon = True
-    handlers = _listen(late.start)
+    parent_pid = os.getppid()
+    # The abort needs its own thread, because the interrupted main thread may hold any lock.
+    abort_timer = threading.Timer(_GRACE_SECONDS, abort_all_connections)
+    abort_timer.daemon = True
+    previous_handlers = _install_handlers(abort_timer.start)
     try:
         yield
     except KeyboardInterrupt:
-        late.cancel()
-        if late.is_alive():
-            # What gives the lock back is not to be broken off with the rest.
-            late.join()
-        if run:
-            end_interrupted(run, "the run was interrupted")
+        abort_timer.cancel()
+        if abort_timer.is_alive():
+            # An abort in progress must not close the connections of the cleanup.
+            abort_timer.join()
+        if run_path:
+            clean_up_interrupted_run(run_path, "the run was interrupted")
         raise
     finally:
-        if run and os.getppid() != parent:
-            end_interrupted(run, "the process that started this run is gone")
-        for number, handler in handlers.items():
+        if run_path and os.getppid() != parent_pid:
+            clean_up_interrupted_run(run_path, "the process that started the run has exited")
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
 
 
-def _listen(on_signal: Callable[[], None]) -> dict[int, Any]:
-    """Turn signals into an exception, once; the handlers that were there before."""
+def _install_handlers(on_signal: Callable[[], None]) -> dict[int, Any]:
+    """Turn the first signal into `KeyboardInterrupt`, and return the previous handlers."""
     if threading.current_thread() is not threading.main_thread():
         return {}
 
     def interrupt(_number: int, _frame: FrameType | None) -> None:
-        # What follows is the clean-up, which a second one would only end half-way.
-        for each in _SIGNALS:
-            signal.signal(each, signal.SIG_IGN)
+        # A second signal would interrupt the cleanup.
+        for number in _SIGNALS:
+            signal.signal(number, signal.SIG_IGN)
         on_signal()
         raise KeyboardInterrupt
 

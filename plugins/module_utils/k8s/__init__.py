@@ -1,1 +1,1 @@
-"""Kubernetes mechanics that know nothing about add-ons."""
+"""Kubernetes operations that do not depend on add-on logic."""

@@ -1,11 +1,11 @@
 ---
-# One run: definitions, PLAN for every add-on, CONVERGE for those that have something to do, summary.
-- name: Keep the add-ons equal to git
+# Plan all add-ons, reconcile those that have changes, and print a summary.
+- name: Sync the add-ons
   block:
-    - name: Open the run
-      ansible.builtin.import_tasks: open.yml
+    - name: Start the run
+      ansible.builtin.import_tasks: start.yml
 
-    - name: Render
+    - name: Render the manifests
       rendimiento.addons.addon_render:
         run: "{{ _addon_run.run }}"
         name: "{{ item }}"
@@ -13,7 +13,7 @@
       register: _addon_rendered
       ignore_errors: true
 
-    - name: Plan
+    - name: Plan the changes
       rendimiento.addons.addon_diff:
         run: "{{ _addon_run.run }}"
         name: "{{ item }}"
@@ -21,26 +21,26 @@
       register: _addon_planned
       ignore_errors: true
 
-    - name: Judge all plans together
+    - name: Check the plans and queue the add-ons that have changes
       rendimiento.addons.addon_status:
         run: "{{ _addon_run.run }}"
         state: queue
       register: _addon_queue
 
-    - name: Converge
-      ansible.builtin.include_tasks: converge.yml
-      loop: "{{ _addon_queue.converge }}"
+    - name: Reconcile the queued add-ons
+      ansible.builtin.include_tasks: reconcile.yml
+      loop: "{{ _addon_queue.reconcile }}"
       loop_control:
         loop_var: _addon_name
       when: not ansible_check_mode
 
   always:
-    - name: Sum up
+    - name: Print the summary
       rendimiento.addons.addon_status:
         run: "{{ _addon_run.run }}"
         state: summary
         fail_on: "{{ addon_fail_on }}"
-        # Of another type, these would be refused, and the run would end without its summary and leave its login behind.
+        # The filters prevent a type error here, which would leave the credentials in the run directory.
         summary_file: "{{ addon_summary_file | string if addon_summary_file else omit }}"
         preview_file: "{{ addon_preview_file | string if addon_preview_file else omit }}"
         preview_size: "{{ addon_preview_size | int }}"

@@ -1,9 +1,9 @@
 ---
-# The test hooks of add-ons, on demand.
+# Run the test hooks of the add-ons, as `helm test` does.
 - name: Test the add-ons
   block:
-    - name: Open the run, and leave the records as the last sync made them
-      ansible.builtin.import_tasks: open.yml
+    - name: Start the run without updating the Addon resources
+      ansible.builtin.import_tasks: start.yml
       check_mode: true
 
     - name: Run the test hooks
@@ -16,7 +16,7 @@
       ignore_errors: true
 
   always:
-    - name: Sum up
+    - name: Print the summary
       rendimiento.addons.addon_status:
         run: "{{ _addon_run.run }}"
         state: summary

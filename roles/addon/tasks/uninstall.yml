@@ -1,6 +1,6 @@
 ---
-# One add-on that left git with a mark, under its lock. A step that fails ends it there, and the next run goes on.
-- name: Read the delete hooks of the applied version
+# Uninstall one add-on under its lock. If a task fails, the next run resumes the uninstall.
+- name: Load the delete hooks of the applied revision
   rendimiento.addons.addon_render:
     run: "{{ _addon_run.run }}"
     name: "{{ _addon_name }}"
@@ -11,17 +11,18 @@
     name: "{{ _addon_name }}"
   register: _addon_plan
 
-- name: Others depend on it, or not all is known
+- name: Stop if the uninstall is blocked
   rendimiento.addons.addon_status:
     run: "{{ _addon_run.run }}"
     name: "{{ _addon_name }}"
     state: end
     phase: Blocked
-    message: "{{ _addon_plan.gate_reason }}"
+    reason: "{{ _addon_plan.gate_reason }}"
+    message: "{{ _addon_plan.gate_message }}"
   when: _addon_plan.gate == "uninstall"
 
-# Any other gate (missing rights, not what was reviewed) fails the first of these steps.
-- name: Uninstall
+# If the preflight or review gate stops the plan, the first task fails with the gate's reason.
+- name: Uninstall the add-on
   when: _addon_plan.gate != "uninstall"
   block:
     - name: Run the pre-delete hooks
@@ -30,13 +31,13 @@
         name: "{{ _addon_name }}"
         event: pre-delete
 
-    - name: Plan again, since hooks may have deleted or changed its objects
+    - name: Refresh the plan after the hooks
       rendimiento.addons.addon_diff:
         run: "{{ _addon_run.run }}"
         name: "{{ _addon_name }}"
       when: _addon_plan.pre_event is truthy
 
-    - name: Delete its objects, but for what is protected
+    - name: Delete all objects that are not protected
       rendimiento.addons.addon_prune:
         run: "{{ _addon_run.run }}"
         name: "{{ _addon_name }}"
@@ -47,8 +48,8 @@
         name: "{{ _addon_name }}"
         event: post-delete
 
-    - name: Remember what was kept, and drop the record
+    - name: Delete the Addon resource
       rendimiento.addons.addon_status:
         run: "{{ _addon_run.run }}"
         name: "{{ _addon_name }}"
-        state: drop
+        state: remove

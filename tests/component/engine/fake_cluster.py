@@ -19,12 +19,12 @@ from cryptography import x509
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import (
     Credential,
-    kubeconfig_of,
-    secrets_of,
+    build_kubeconfig,
+    get_secret_values,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.cli import Connection
-from tests.support.certificates import self_signed, server_tls
-from tests.support.loopback import Exchange, Loopback
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.cli import ClusterConnection
+from tests.support.certificates import create_server_tls_context, generate_self_signed
+from tests.support.loopback import Exchange, LoopbackServer
 
 TOKEN = "token-of-the-run-0123456789"
 KINDS = (
@@ -48,11 +48,11 @@ class FakeCluster:
     Attributes:
         objects: The objects by path.
         forbidden: The resources that no user may read.
-        failing: Path suffixes and the HTTP status that they return, or ``BROKEN`` or ``SILENT``.
+        failing: Path suffixes and the HTTP status that they return, or `BROKEN` or `SILENT`.
         requests: The impersonated user, token and path of each request.
     """
 
-    folder: Path
+    directory: Path
     user: str = ""
     objects: dict[str, dict[str, Any]] = field(default_factory=dict)
     forbidden: set[str] = field(default_factory=set)
@@ -60,24 +60,26 @@ class FakeCluster:
     requests: list[tuple[str, str, str]] = field(default_factory=list)
     url: str = ""
     port: int = 0
-    ended: threading.Event = field(default_factory=threading.Event)
+    closed: threading.Event = field(default_factory=threading.Event)
 
     def __enter__(self) -> FakeCluster:
-        self._http = Loopback(self._reply, server_tls(certificate(), self.folder.parent / "server.pem"))
+        self._http = LoopbackServer(
+            self._reply, create_server_tls_context(certificate(), self.directory.parent / "server.pem")
+        )
         self.url, self.port = self._http.url, self._http.port
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.ended.set()
+        self.closed.set()
         self._http.close()
 
     def _reply(self, request: Exchange) -> None:
         path = request.path.partition("?")[0]
         headers = request.headers
         self.requests.append((headers.get("Impersonate-User", ""), headers.get("Authorization", ""), path))
-        status, body = self.answer(path)
+        status, body = self.get_response(path)
         if status == SILENT:
-            self.ended.wait(60)
+            self.closed.wait(60)
             request.close_connection = True
         elif status == BROKEN:
             request.wfile.write(b"broken\r\n\r\n")
@@ -88,7 +90,7 @@ class FakeCluster:
             request.reply(status, json.dumps(body).encode(), "application/json")
 
     def add(self, kind: str, name: str, namespace: str = "w", **fields: Any) -> None:
-        group, version, _, plural = next(one for one in KINDS if one[2] == kind)
+        group, version, _, plural = next(row for row in KINDS if row[2] == kind)
         root = f"/apis/{group}/{version}" if group else f"/api/{version}"
         api_version = f"{group}/{version}" if group else version
         metadata = {"name": name, "namespace": namespace, "resourceVersion": "1", "uid": "u"}
@@ -96,10 +98,10 @@ class FakeCluster:
             "apiVersion": api_version, "kind": kind, "metadata": metadata, **fields
         }  # fmt: skip
 
-    def answer(self, path: str) -> tuple[int, dict[str, Any] | str]:
-        for end, status in self.failing.items():
-            if path.endswith(end):
-                return status, "out of order"
+    def get_response(self, path: str) -> tuple[int, dict[str, Any] | str]:
+        for suffix, status in self.failing.items():
+            if path.endswith(suffix):
+                return status, "injected failure"
         match path.strip("/").split("/"):
             case ["version"]:
                 return 200, {"major": "1", "minor": "37", "gitVersion": "v1.37.9"}
@@ -107,7 +109,7 @@ class FakeCluster:
                 return 200, {"kind": "APIVersions", "versions": ["v1"]}
             case ["apis"]:
                 versions = {name: {"groupVersion": f"{name}/v1", "version": "v1"} for name in GROUPS}
-                groups = [{"name": name, "versions": [one], "preferredVersion": one} for name, one in versions.items()]
+                groups = [{"name": name, "versions": [v], "preferredVersion": v} for name, v in versions.items()]
                 return 200, {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups}
             case ["api", "v1"]:
                 return 200, self._resources("", "v1")
@@ -115,7 +117,7 @@ class FakeCluster:
                 return 200, self._resources(group, f"{group}/v1")
             case ["apis", _, _]:
                 return 404, "404 page not found"
-        plural = next((one[3] for one in KINDS if f"/{one[3]}" in path), "")
+        plural = next((row[3] for row in KINDS if f"/{row[3]}" in path), "")
         if plural in self.forbidden:
             message = f'{plural} is forbidden: User "{self.user}" cannot get resource "{plural}" in the namespace "w"'
             return 403, _status(403, "Forbidden", message)
@@ -132,22 +134,22 @@ class FakeCluster:
                 "kind": kind,
                 "verbs": ["get", "list"],
             }
-            for found, _, kind, plural in KINDS
-            if found == group
+            for kind_group, _, kind, plural in KINDS
+            if kind_group == group
         ]
         return {"kind": "APIResourceList", "groupVersion": group_version, "resources": resources}
 
     @property
     def credential(self) -> Credential:
-        return Credential(self.url, ca=certificate()[0], token=f"Bearer {TOKEN}")
+        return Credential(self.url, ca_data=certificate()[0], token=f"Bearer {TOKEN}")
 
     @contextmanager
-    def connect(self) -> Iterator[Connection]:
-        """Write a temporary kubeconfig, as a session does."""
-        file = self.folder / "kubeconfig.json"
-        file.write_text(json.dumps(kubeconfig_of(self.credential)))
+    def connect(self) -> Iterator[ClusterConnection]:
+        """Write a temporary kubeconfig, as `Connection.open_helm_connection` does."""
+        file = self.directory / "kubeconfig.json"
+        file.write_text(json.dumps(build_kubeconfig(self.credential)))
         try:
-            yield Connection(file, self.user, secrets_of(self.credential))
+            yield ClusterConnection(file, self.user, get_secret_values(self.credential))
         finally:
             file.unlink()
 
@@ -155,7 +157,7 @@ class FakeCluster:
 @cache
 def certificate() -> tuple[str, str]:
     """Return a self-signed loopback certificate and its key."""
-    return self_signed(x509.IPAddress(ipaddress.ip_address("127.0.0.1")))
+    return generate_self_signed(x509.IPAddress(ipaddress.ip_address("127.0.0.1")))
 
 
 def _status(code: int, reason: str, message: str) -> dict[str, Any]:

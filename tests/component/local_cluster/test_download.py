@@ -1,4 +1,4 @@
-"""Binaries are downloaded from a conda channel. After any failure, the same command works."""
+"""Tests for downloading binaries from a conda channel and retrying after a failure."""
 
 from __future__ import annotations
 
@@ -20,18 +20,18 @@ from rattler import Subdir
 from local_cluster import binaries, download
 from local_cluster.download import Package, install
 from local_cluster.errors import DownloadError, DownloadFailure
-from local_cluster.progress import say_nothing
+from local_cluster.progress import ignore_progress
 
 TOOL = Package("tool", "1.0", ("wanted",))
 ARCHIVE_NAME = "tool-1.0-0.tar.bz2"
 
 
 class Channel(ThreadingHTTPServer):
-    """A channel with one package. `fault` selects how it misbehaves."""
+    """A channel with one package. `failure` selects the failure to simulate."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), ChannelHandler)
-        self.fault = ""
+        self.failure = ""
         self.requests = 0
         self.closing = threading.Event()
         content = io.BytesIO()
@@ -51,14 +51,14 @@ class ChannelHandler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         channel = self.server
         channel.requests += 1
-        if channel.fault == "offline":
+        if channel.failure == "offline":
             return
         if self.path.endswith(f"/{Subdir.current()}/repodata.json"):
-            content = json.dumps({"packages": {}} if channel.fault == "other platform" else channel.index).encode()
+            content = json.dumps({"packages": {}} if channel.failure == "other platform" else channel.index).encode()
             sent = content
         elif self.path.endswith(ARCHIVE_NAME):
             content = channel.archive
-            sent = {"corrupt": content[::-1], "cut off": content[:9], "stalled": b""}.get(channel.fault, content)
+            sent = {"corrupt": content[::-1], "truncated": content[:9], "stalled": b""}.get(channel.failure, content)
         else:
             self.send_error(HTTPStatus.NOT_FOUND)
             return
@@ -107,10 +107,10 @@ def test_keeps_only_the_wanted_binaries_and_downloads_them_once(channel: Channel
 
 
 @pytest.mark.parametrize(
-    ("fault", "reason"),
+    ("failure", "reason"),
     [
         ("offline", DownloadFailure.NETWORK),
-        ("cut off", DownloadFailure.NETWORK),
+        ("truncated", DownloadFailure.NETWORK),
         ("stalled", DownloadFailure.NETWORK),
         ("corrupt", DownloadFailure.CORRUPT),
         ("other platform", DownloadFailure.UNAVAILABLE),
@@ -119,37 +119,37 @@ def test_keeps_only_the_wanted_binaries_and_downloads_them_once(channel: Channel
     ],
 )
 def test_failed_download_leaves_nothing_and_can_be_repeated(
-    channel: Channel, tmp_path: Path, fault: str, reason: DownloadFailure
+    channel: Channel, tmp_path: Path, failure: str, reason: DownloadFailure
 ) -> None:
-    channel.fault = fault
+    channel.failure = failure
     with pytest.MonkeyPatch.context() as patch:
-        if fault == "full disk":
+        if failure == "full disk":
             patch.setattr(shutil, "disk_usage", lambda _path: SimpleNamespace(free=0))
-        if fault == "invalid channel":
+        if failure == "invalid channel":
             patch.setenv("LOCAL_CLUSTER_CHANNEL", "https://")
-        if fault == "stalled":
-            patch.setattr(download, "SECONDS_BETWEEN_REPORTS", 0.01)
-            patch.setattr(download, "SECONDS_WITHOUT_DATA", 0.05)
+        if failure == "stalled":
+            patch.setattr(download, "PROGRESS_INTERVAL_SECONDS", 0.01)
+            patch.setattr(download, "STALL_TIMEOUT_SECONDS", 0.05)
         with pytest.raises(DownloadError) as raised:
-            install([TOOL], tmp_path, say_nothing)
+            install([TOOL], tmp_path, ignore_progress)
     assert raised.value.reason == reason
     assert "\n" not in str(raised.value)
     assert files_in(tmp_path) == []
 
-    channel.fault = ""
-    install([TOOL], tmp_path, say_nothing)
+    channel.failure = ""
+    install([TOOL], tmp_path, ignore_progress)
     assert files_in(tmp_path) == ["wanted"]
 
 
 def test_kubebuilder_assets_take_precedence_over_downloads(
-    programs: dict[str, Path], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    binary_paths: dict[str, Path], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "kube-apiserver").touch()
     monkeypatch.setenv("KUBEBUILDER_ASSETS", str(tmp_path))
-    assert binaries.collect()["kube-apiserver"] == tmp_path / "kube-apiserver"
+    assert binaries.ensure_binaries()["kube-apiserver"] == tmp_path / "kube-apiserver"
 
-    for name in programs:
+    for name in binary_paths:
         (tmp_path / name).touch()
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    assert binaries.collect() == {name: tmp_path / name for name in programs}
+    assert binaries.ensure_binaries() == {name: tmp_path / name for name in binary_paths}
     assert not (tmp_path / "cache").exists()

@@ -1,4 +1,4 @@
-"""A helm or kustomize binary that is too old is reported before it is used."""
+"""Tests that a helm or kustomize binary that is too old is reported before it is used."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.definition import Definition
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheFolder
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.definition import AddonDefinition
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheDirectory
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import RenderError
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Program
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.patches import patched
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.pipeline import source_for
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sources.base import SourceRequest, Tools
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Executable
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.patches import with_patches
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.pipeline import select_renderer
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sources.base import RenderRequest, RenderTools
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import ClusterFacts
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import Capabilities
 from tests.component.gitops import Repository
 
 CHART = "apiVersion: v2\nname: web\nversion: 1.0.0\n"
@@ -43,28 +43,28 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Checkout:
     return Checkout.open(str(repository.path))
 
 
-def prepare(checkout: Checkout, work: Path, source: str, helm: str, kustomize: str) -> dict[str, Any]:
+def prepare(checkout: Checkout, work_dir: Path, source: str, helm: str, kustomize: str) -> dict[str, Any]:
     """Return the inputs of a render with binaries that print these versions and support no other command."""
 
-    def binary(name: str, version: str) -> Callable[[], Program]:
-        path = work / name
+    def binary(name: str, version: str) -> Callable[[], Executable]:
+        path = work_dir / name
         path.write_text(f"#!/bin/sh\n[ \"$1\" = version ] && echo '{version}'\n")
         path.chmod(0o755)
-        return partial(Program.find, name, str(path), 60, lambda call: None)
+        return partial(Executable.find, name, str(path), 60, lambda call: None)
 
-    tools = Tools(
-        cache=CacheFolder.open(str(work / "cache")),
-        helm=binary("helm", helm),
-        kustomize=binary("kustomize", kustomize),
-        allow=frozenset({"helm"}),
-        work=work,
-        too_slow=set(),
-        progress=lambda message: None,
+    tools = RenderTools(
+        cache=CacheDirectory.open(str(work_dir / "cache")),
+        find_helm=binary("helm", helm),
+        find_kustomize=binary("kustomize", kustomize),
+        allowed_kustomize_features=frozenset({"helm"}),
+        work_dir=work_dir,
+        timed_out_repositories=set(),
+        on_progress=lambda message: None,
         connect=Mock(),
     )
-    definition = Definition.from_json({"name": "web", "namespace": "web", **SOURCES[source]})
-    request = SourceRequest(definition, checkout, checkout, ClusterFacts("v1.34.3"), tools)
-    return dict(patched(request, source_for(request).prepare(request)).inputs)
+    definition = AddonDefinition.from_json({"name": "web", "namespace": "web", **SOURCES[source]})
+    request = RenderRequest(definition, checkout, checkout, Capabilities("v1.34.3"), tools)
+    return dict(with_patches(request, select_renderer(request).prepare(request)).inputs)
 
 
 @pytest.mark.parametrize(

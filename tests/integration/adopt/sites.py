@@ -37,7 +37,7 @@ class Site:
         return cls(name, engine, kube, cluster)
 
     def helm(self, *arguments: str, values: Object | None = None, **environment: str) -> None:
-        command = [str(self.cluster.programs["helm"]), *arguments, "--namespace", self.name, "--values", "-"]
+        command = [str(self.cluster.binaries["helm"]), *arguments, "--namespace", self.name, "--values", "-"]
         environment |= {"HOME": str(self.engine.directory / "helm"), "KUBECONFIG": str(self.cluster.kubeconfig)}
         text = json.dumps(values or {})
         result = subprocess.run(command, env=environment, input=text, capture_output=True, text=True, check=False)
@@ -68,14 +68,14 @@ class Site:
     def read(self, file: str = "") -> Any:
         """Parse a file of the working tree, by default the add-on definition."""
         repository = self.engine.repository
-        return yaml.safe_load((repository.path / (file or repository.file_of(self.name))).read_text())
+        return yaml.safe_load((repository.path / (file or repository.definition_path(self.name))).read_text())
 
     def redefine(self, **fields: Any) -> None:
-        self.engine.repository.write(self.engine.repository.file_of(self.name), [self.read() | fields])
+        self.engine.repository.write(self.engine.repository.definition_path(self.name), [self.read() | fields])
 
     def labeled(self, *objects: Object) -> list[Object]:
         """Return copies of the objects that match `selector`."""
-        return [{**each, "metadata": {**each["metadata"], "labels": {"part-of": self.name}}} for each in objects]
+        return [{**item, "metadata": {**item["metadata"], "labels": {"part-of": self.name}}} for item in objects]
 
     @property
     def selector(self) -> str:

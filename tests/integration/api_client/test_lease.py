@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import LockError
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import Credential
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.lease import LeaseLock, Renewal
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.lease import LeaseLock, LeaseRenewer
 from tests.support.kube import Kube, wait_until
 
 LEASE = "addon-a"
@@ -31,7 +31,7 @@ def acquire_with_fake_clock(client: Client, namespace: str, on_sleep: Callable[[
         on_sleep()
 
     waiter = LeaseLock(client, namespace, LEASE, "waiter", DURATION, now=lambda: sum(slept), sleep=sleep)
-    waiter.acquire(wait=3 * DURATION, poll=DURATION)
+    waiter.acquire(timeout=3 * DURATION, poll_interval=DURATION)
 
 
 def wait_for_renewal(kube: Kube, namespace: str) -> None:
@@ -40,18 +40,18 @@ def wait_for_renewal(kube: Kube, namespace: str) -> None:
 
 
 def test_lock_has_one_holder_until_it_is_released(client: Client, namespace: str) -> None:
-    one, two = lock(client, namespace, "one"), lock(client, namespace, "two")
-    one.acquire()
+    first, second = lock(client, namespace, "one"), lock(client, namespace, "two")
+    first.acquire()
     lock(client, namespace, "one").renew()
 
-    with pytest.raises(LockError, match="one holds the lock since 20"):
-        two.acquire()
-    two.release()
-    one.check()
+    with pytest.raises(LockError, match="held by one since 20"):
+        second.acquire()
+    second.release()
+    first.verify_held()
 
-    one.release()
-    one.release()
-    two.acquire()
+    first.release()
+    first.release()
+    second.acquire()
 
 
 def test_expired_lock_is_taken_over(client: Client, namespace: str) -> None:
@@ -60,7 +60,7 @@ def test_expired_lock_is_taken_over(client: Client, namespace: str) -> None:
 
     acquire_with_fake_clock(client, namespace)
 
-    with pytest.raises(LockError, match="the lock was lost: waiter has it now"):
+    with pytest.raises(LockError, match="the lock was lost: it is now held by waiter"):
         expired.renew()
 
 
@@ -68,34 +68,34 @@ def test_renewed_lock_is_not_taken_over(client: Client, kube: Kube, namespace: s
     held = lock(client, namespace, "holder")
     held.acquire()
 
-    with Renewal(held, interval=0.05) as renewal, pytest.raises(LockError, match="holder holds the lock"):
+    with LeaseRenewer(held, interval=0.05) as renewer, pytest.raises(LockError, match="held by holder"):
         acquire_with_fake_clock(client, namespace, lambda: wait_for_renewal(kube, namespace))
 
-    assert not renewal.lost.is_set()
-    renewal.check()
+    assert not renewer.lost.is_set()
+    renewer.raise_if_lost()
 
 
 def test_renewal_reports_lost_lock(client: Client, kube: Kube, namespace: str) -> None:
     held = lock(client, namespace, "one")
     held.acquire()
 
-    with Renewal(held, interval=0.05) as renewal:
+    with LeaseRenewer(held, interval=0.05) as renewer:
         kube.patch("lease", LEASE, {"spec": {"holderIdentity": "two"}}, namespace)
-        wait_until(renewal.lost.is_set, "the loss is noticed")
+        wait_until(renewer.lost.is_set, "the loss is noticed")
 
-    with pytest.raises(LockError, match="two has it now"):
-        renewal.check()
+    with pytest.raises(LockError, match="now held by two"):
+        renewer.raise_if_lost()
 
 
 def run_worker(credential: Credential, namespace: str, directory: Path) -> None:
     """Fork a worker that holds the lock and outlives this process, as ansible-playbook does."""
 
     def hold() -> None:
-        held = lock(Client(credential, files=directory), namespace, "worker")
+        held = lock(Client(credential, cert_dir=directory), namespace, "worker")
         held.acquire()
-        with Renewal(held, interval=0.05) as renewal:
+        with LeaseRenewer(held, interval=0.05) as renewer:
             (directory / "held").touch()
-            if renewal.lost.wait(120):
+            if renewer.lost.wait(120):
                 (directory / "stopped").touch()
 
     worker = multiprocessing.get_context("fork").Process(target=hold)

@@ -6,7 +6,7 @@ from copy import deepcopy
 from typing import Any
 
 from tests.support.engine import AddonRun
-from tests.support.kube import Kube, Object, title
+from tests.support.kube import Kube, Object, conditions, title
 from tests.support.objects import deployment
 
 
@@ -23,12 +23,12 @@ def daemon_set(name: str) -> Object:
     return {**manifest, "kind": "DaemonSet"}
 
 
-def claim_spec(storage: str, **spec: Any) -> Object:
+def pvc_spec(storage: str, **spec: Any) -> Object:
     return {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": storage}}, **spec}
 
 
-def claim_templates(storage: str, storage_class_name: str) -> list[Object]:
-    return [{"metadata": {"name": "data"}, "spec": claim_spec(storage, storageClassName=storage_class_name)}]
+def pvc_templates(storage: str, storage_class_name: str) -> list[Object]:
+    return [{"metadata": {"name": "data"}, "spec": pvc_spec(storage, storageClassName=storage_class_name)}]
 
 
 def storage_class(name: str, **fields: Any) -> Object:
@@ -72,7 +72,7 @@ def with_container(workload: Object, **fields: Any) -> Object:
 
 
 def slow_to_start(workload: Object) -> Object:
-    """Delay the readiness of the pods, so that a sync that does not wait for them is too early."""
+    """Delay the readiness of the pods, so that a test notices if the sync does not wait for them."""
     workload = deepcopy(workload)
     workload["spec"]["template"]["metadata"]["annotations"] = {"test.io/ready-after": "300ms"}
     return workload
@@ -115,20 +115,20 @@ def uid(live: Object) -> str:
 
 def live_objects(kube: Kube, namespace: str, *kinds: str) -> dict[str, Object]:
     """Return the objects of these kinds by title. Cluster-scoped kinds ignore the namespace."""
-    found = (each for kind in kinds for each in kube.list(kind, namespace=namespace))
-    return {title(each): each for each in found if each["metadata"]["name"] != "kube-root-ca.crt"}
+    objects = (live for kind in kinds for live in kube.list(kind, namespace=namespace))
+    return {title(live): live for live in objects if live["metadata"]["name"] != "kube-root-ca.crt"}
 
 
 def applied_at(addon: AddonRun) -> dict[str, int]:
     """Return the etcd revision of each write, by title. Unlike timestamps, revisions order events within a second."""
-    return {str(each.key): int(each.facts.resource_version) for each in addon.outcome.applied}
+    return {str(item.key): int(item.applied_state.resource_version) for item in addon.result.applied}
 
 
 def ready_at(kube: Kube, namespace: str, app: str) -> int:
-    """Return the etcd revision at which the one ready pod of a workload became ready, which is its last change."""
+    """Return the etcd revision at which the only ready pod of a workload became ready, which is its last change."""
     [revision] = (
         int(pod["metadata"]["resourceVersion"])
         for pod in kube.list("pods", f"app={app}", namespace)
-        if any((each["type"], each["status"]) == ("Ready", "True") for each in pod["status"].get("conditions", []))
+        if conditions(pod).get("Ready") == "True"
     )
     return revision

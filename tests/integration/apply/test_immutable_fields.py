@@ -7,11 +7,12 @@ from dataclasses import dataclass
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.apply.manifests import (
-    claim_templates,
     container_of,
     daemon_set,
     live_objects,
+    pvc_templates,
     reported_field,
     stateful_set,
     storage_class,
@@ -42,7 +43,7 @@ FIELDS = {
 def objects(version: str, storage: str) -> list[Object]:
     user = deployment("user", image=version, replicas=0)
     return [
-        stateful_set("db", volumeClaimTemplates=claim_templates(storage, NAME)),
+        stateful_set("db", volumeClaimTemplates=pvc_templates(storage, NAME)),
         with_selector(stateful_set("selector"), f"selector-{version}"),
         stateful_set("service", service=version),
         with_container(job("migrate"), image=version),
@@ -60,7 +61,7 @@ class Upgrade:
     before: dict[str, Object]
     preview: Run
     sync: Run
-    again: Run
+    next_sync: Run
     after: dict[str, Object]
 
 
@@ -68,7 +69,7 @@ class Upgrade:
 def upgrade(new_engine: Callable[[], Engine], kube: Kube) -> Upgrade:
     engine = new_engine()
     engine.repository.addon(NAME, *objects("old", "1Gi"), config_map("stale"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     before = live_objects(kube, NAME, *KINDS)
     engine.repository.addon(NAME, *objects("new", "2Gi"))
     return Upgrade(before, engine.preview(), engine.sync(), engine.sync(), live_objects(kube, NAME, *KINDS))
@@ -83,19 +84,23 @@ def test_preview_and_sync_name_each_changed_immutable_field(upgrade: Upgrade, ku
         }
         for title, changed in FIELDS.items():
             item, field = run[NAME].item(title), reported_field(kube, title, changed)
-            assert (item.verdict, item.immutable) == ("verified", [field])
-            assert f"{field} can't be changed in place (" in item.reason
-            assert ('set annotation rendimiento.ai/replace: "true"' in item.reason) is (item.key.kind != "StorageClass")
-            assert "\n" not in item.reason
+            assert (item.verdict, item.blockers.immutable_fields) == ("verified", [field])
+            is_replaceable = item.key.kind != "StorageClass"
+            assert item.code == (Code.IMMUTABLE_FIELD if is_replaceable else Code.REPLACE_BLOCKED)
+            assert f"immutable field {field} (" in item.message
+            assert ('rendimiento.ai/replace: "true"' in item.message) is is_replaceable
+            assert "\n" not in item.message
 
 
 def test_sync_applies_other_objects_and_fails_on_immutable_change(upgrade: Upgrade, kube: Kube) -> None:
     run, first = upgrade.sync[NAME], f"StatefulSet {NAME}/db"
 
     assert upgrade.after[f"ConfigMap {NAME}/mutable"]["data"] == {"version": "new"}
-    assert run.failure == run.outcome.error
-    assert f"{first}: {reported_field(kube, first, FIELDS[first])} can't be changed in place" in run.failure
-    assert f"(and {len(FIELDS)} more left out)" in run.failure
+    assert run.result.code == Code.OBJECTS_SKIPPED
+    assert run.error == f"add-on {NAME}: {run.result.error}"
+    assert run.result.error.startswith(f"{first}: ")
+    assert f"immutable field {reported_field(kube, first, FIELDS[first])} (" in run.error
+    assert f"(and {len(FIELDS)} more skipped)" in run.error
     for title in FIELDS:
         before, after = upgrade.before[title], upgrade.after[title]
         assert uid(after) == uid(before)
@@ -105,21 +110,23 @@ def test_sync_applies_other_objects_and_fails_on_immutable_change(upgrade: Upgra
 def test_dependent_of_object_with_immutable_change_is_skipped(upgrade: Upgrade) -> None:
     item = upgrade.sync[NAME].item(f"Deployment {NAME}/user")
 
-    assert (item.action, item.held_by) == ("blocked", f"ConfigMap {NAME}/frozen")
-    assert f"needs ConfigMap {NAME}/frozen" in item.reason
+    assert (item.action, item.code) == ("blocked", Code.BLOCKED_BY_OBJECT)
+    assert str(item.blockers.blocked_by) == f"ConfigMap {NAME}/frozen"
+    assert f"ConfigMap {NAME}/frozen" in item.message
     assert container_of(upgrade.after[f"Deployment {NAME}/user"])["image"] == "old"
 
 
 def test_nothing_is_pruned_while_an_immutable_change_is_pending(upgrade: Upgrade, kube: Kube) -> None:
     stale = f"ConfigMap {NAME}/stale"
 
-    for run in (upgrade.preview, upgrade.sync, upgrade.again):
-        assert run[NAME].kept == {stale: f"left the source; stays until StatefulSet {NAME}/db can be applied"}
+    for run in (upgrade.preview, upgrade.sync, upgrade.next_sync):
+        assert run[NAME].kept == {stale: Code.PRUNE_DEFERRED}
+        assert f"StatefulSet {NAME}/db" in run[NAME].item(stale).message
     assert stale in upgrade.after
     assert kube.inventory(NAME)[stale] == "stale"
 
 
 def test_next_sync_repeats_the_immutable_field_error_without_writing(upgrade: Upgrade, kube: Kube) -> None:
-    assert upgrade.again[NAME].failure == upgrade.sync[NAME].failure
-    assert not upgrade.again.requests.writes.on_objects
+    assert upgrade.next_sync[NAME].error == upgrade.sync[NAME].error
+    assert not upgrade.next_sync.requests.writes.on_objects
     assert len(kube.addon(NAME)["status"]["history"]) == 2

@@ -6,10 +6,11 @@ import json
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.apply.manifests import spec_schema
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom_kind, namespace
+from tests.support.objects import config_map, custom_resource_definition, namespace
 
 pytestmark = pytest.mark.case("B32")
 
@@ -31,7 +32,7 @@ def test_large_objects_are_applied_once_without_copies_or_large_results(engine: 
         """Write two ConfigMaps of 300 KiB, and a CRD of 600 KiB in which 75 KB depend on the letter."""
         lines = config_map("lines", data={"dashboard": f"{letter * 4}\n" * (300 * KIB // 5)})
         keys = config_map("keys", data={f"key{number}": letter * 1000 for number in range(300)})
-        crd = custom_kind(group, "Tome")
+        crd = custom_resource_definition(group, "Tome")
         for number in range(600 * KIB // 500):
             description = (letter if number < 150 else "-") * 500
             spec_schema(crd)["properties"][f"field{number:04}"] = {"type": "string", "description": description}
@@ -39,26 +40,26 @@ def test_large_objects_are_applied_once_without_copies_or_large_results(engine: 
         return [lines, keys]
 
     def sync(*, check: bool) -> Run:
-        run = engine.sync(check=check, diff=True, preview_file=preview_file).succeeded()
+        run = engine.sync(check=check, diff=True, preview_file=preview_file).assert_succeeded()
         assert_small_results(run)
         assert preview_file.stat().st_size <= MAX_PREVIEW_BYTES
         return run
 
     config_maps = write("x")
     sync(check=True)
-    sync(check=False).synced()
+    sync(check=False).assert_synced()
 
     live = [
         kube.get("configmap", "lines", name),
         kube.get("configmap", "keys", name),
         kube.get("crd", f"tomes.{group}"),
     ]
-    assert [each["data"] for each in live[:2]] == [each["data"] for each in config_maps]
-    assert max(len(json.dumps(each["metadata"].get("annotations", {}))) for each in live) < MAX_ANNOTATION_BYTES
+    assert [item["data"] for item in live[:2]] == [item["data"] for item in config_maps]
+    assert max(len(json.dumps(item["metadata"].get("annotations", {}))) for item in live) < MAX_ANNOTATION_BYTES
     assert len(json.dumps(kube.addon(name))) < MAX_RESULT_BYTES
-    again = sync(check=False)
-    assert again.counts(name) == {"unchanged": 4}
-    assert not again.requests.writes.on_objects
+    next_sync = sync(check=False)
+    assert next_sync.counts(name) == {"unchanged": 4}
+    assert not next_sync.requests.writes.on_objects
 
     write("y")
     assert sync(check=True).counts(name) == {"updated": 3, "unchanged": 1}
@@ -74,7 +75,7 @@ def test_oversized_config_map_is_reported_by_preview_and_blocks_the_sync(engine:
 
     for run in (engine.preview(), engine.sync(diff=True)):
         item = run[name].item(f"ConfigMap {name}/oversized")
-        assert (item.action, item.verdict) == ("blocked", "verified")
-        assert item.reason.startswith("its data is too large: 1200 KiB of at most 1024 KiB")
+        assert (item.action, item.verdict, item.code) == ("blocked", "verified", Code.INVALID_OBJECT)
+        assert "1200 KiB (limit 1024 KiB)" in item.message
         assert_small_results(run)
     assert kube.find("configmap", "other", name) is None

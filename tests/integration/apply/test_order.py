@@ -1,4 +1,4 @@
-"""Objects are applied after the objects that they need, and a broken object blocks only its dependents."""
+"""Objects are applied after their dependencies, and a broken object blocks only its dependents."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.apply.manifests import (
     applied_at,
     depending_on,
@@ -21,10 +22,18 @@ from tests.integration.apply.manifests import (
 from tests.integration.apply.webhooks import dead_service, removed_afterwards
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object, conditions
-from tests.support.objects import config_map, custom, custom_kind, deployment, namespace, secret, service
-from tests.support.timeouts import FAST
+from tests.support.objects import (
+    config_map,
+    custom_resource,
+    custom_resource_definition,
+    deployment,
+    namespace,
+    secret,
+    service,
+)
+from tests.support.timeouts import FAST_TIMEOUTS
 
-# The parts of a stack like that of an image registry: the kind of each, and the parts that it depends on.
+# The components of an image registry, with their kinds and dependencies.
 PARTS: dict[str, tuple[str, list[str]]] = {
     "database": ("StatefulSet", []),
     "redis": ("StatefulSet", []),
@@ -47,9 +56,9 @@ LAYERS = (
 def stack(name: str, *, broken: str = "") -> list[Object]:
     """Return the objects of the stack in the reverse of the order in which they must be applied."""
     parts = []
-    for part, (kind, needs) in reversed(PARTS.items()):
+    for part, (kind, dependencies) in reversed(PARTS.items()):
         manifest = ingress(part) if kind == "Ingress" else workload(kind, part, broken=part == broken)
-        parts.append(depending_on(manifest, *(f"apps/{PARTS[each][0]}/{name}/{each}" for each in needs)))
+        parts.append(depending_on(manifest, *(f"apps/{PARTS[other][0]}/{name}/{other}" for other in dependencies)))
     passwords = secret("passwords", data={"database": f"swordfish-{name}"})
     return [*parts, service("core"), service_account("parts"), passwords, config_map("settings")]
 
@@ -83,8 +92,8 @@ def existing(kube: Kube, name: str) -> set[str]:
 
 def assert_waited_for_dependencies(kube: Kube, name: str, written: dict[str, int], *parts: str) -> None:
     for part in parts:
-        kind, needs = PARTS[part]
-        for other in needs:
+        kind, dependencies = PARTS[part]
+        for other in dependencies:
             assert ready_at(kube, name, other) < written[f"{kind} {name}/{part}"], f"{part} did not wait for {other}"
 
 
@@ -92,9 +101,9 @@ def test_stack_is_applied_in_the_previewed_and_printed_order(engine: Engine, kub
     name, preview_file = "apply-stack", engine.directory / "preview.md"
     engine.repository.addon(name, *stack(name))
 
-    engine.preview(preview_file=preview_file).succeeded()
+    engine.preview(preview_file=preview_file).assert_succeeded()
     assert not existing(kube, name)
-    run = engine.sync().synced()
+    run = engine.sync().assert_synced()
 
     assert existing(kube, name) == titles(name, *LAYERS)
     written = applied_at(run[name])
@@ -105,7 +114,7 @@ def test_stack_is_applied_in_the_previewed_and_printed_order(engine: Engine, kub
     for number, (layer, line) in enumerate(zip(LAYERS, previewed, strict=True), 1):
         assert line.startswith(f"- layer {number}: ")
         assert all(title in line for title in titles(name, layer))
-        [printed] = (each for each in run.output.splitlines() if each.startswith(f"{name}: layer {number}: "))
+        [printed] = (text for text in run.output.splitlines() if text.startswith(f"{name}: layer {number}: "))
         assert set(printed.partition(f"layer {number}: ")[2].split(", ")) == titles(name, layer)
 
 
@@ -120,24 +129,28 @@ def test_broken_workload_blocks_only_its_dependents_until_it_is_fixed(engine: En
     assert kube.get("deployment", "registry", name)["status"]["readyReplicas"] == 1
     assert conditions(kube.addon(name)) == {"Synced": "False", "Healthy": "False", "Ready": "False"}
     assert {title for title, state in kube.inventory(name).items() if state == "pending"} == blocked
-    assert "Not applied: " in kube.addon(name)["status"]["message"]
+    assert all(title in kube.addon(name)["status"]["message"] for title in blocked)
 
-    again = engine.sync()
+    second = engine.sync()
 
-    assert not again.requests.writes.on_objects
+    assert not second.requests.writes.on_objects
     assert existing(kube, name) == titles(name, *LAYERS[:4])
-    for run in (first, again):
+    for run in (first, second):
         assert run.phases == {name: "Error"}
-        assert run.addons[name]["held_back_objects"] == [f"{title}: waits for {core}" for title in sorted(blocked)]
-        assert f"{core} (" in run.why(name)
-        assert all(f"{title} (waits for {core})" in run.why(name) for title in blocked)
+        assert run.reason(name) == Code.NOT_READY
+        assert run.addons[name]["blocked_objects"] == [
+            {"object": title, "reason": Code.WAITING_FOR_OBJECT, "message": f"blocked by {core}"}
+            for title in sorted(blocked)
+        ]
+        assert f"{core} (" in run.message(name)
+        assert all(f"{title} (blocked by {core})" in run.message(name) for title in blocked)
 
     engine.repository.addon(name, *stack(name))
-    fixed = replace(engine, timeouts=replace(FAST, rollout_grace=60)).sync().synced()
+    fixed = replace(engine, timeouts=replace(FAST_TIMEOUTS, rollout_grace=60)).sync().assert_synced()
 
     assert existing(kube, name) == titles(name, *LAYERS)
     assert_waited_for_dependencies(kube, name, applied_at(fixed[name]), "jobservice", "portal", "entrance")
-    assert not fixed.addons[name]["held_back_objects"]
+    assert not fixed.addons[name]["blocked_objects"]
 
 
 def test_pod_and_token_are_applied_after_their_service_account(engine: Engine, kube: Kube) -> None:
@@ -151,9 +164,11 @@ def test_pod_and_token_are_applied_after_their_service_account(engine: Engine, k
     late_account = depending_on(service_account("worker"), f"apps/Deployment/{name}/slow")
     engine.repository.addon(name, pod, token, late_account, slow_to_start(deployment("slow")), namespace=name)
 
-    run = engine.sync().synced()[name]
+    run = engine.sync().assert_synced()[name]
 
-    assert run.item(f"Pod {name}/one").reason == f"needs ServiceAccount {name}/worker, which comes with this run"
+    assert run.item(f"Pod {name}/one").reason == Reason(
+        Code.PREREQUISITE_PENDING, object=f"ServiceAccount {name}/worker"
+    )
     assert applied_at(run)[f"ServiceAccount {name}/worker"] < applied_at(run)[f"Secret {name}/token"]
     assert kube.find("secret", "token", name)
 
@@ -162,9 +177,9 @@ def test_pod_and_token_are_applied_after_their_service_account(engine: Engine, k
 def test_conversion_webhook_backend_is_applied_while_conversion_fails(engine: Engine, kube: Kube) -> None:
     name, group = "apply-conversion", "conversion.apply.test"
     webhook = {"conversionReviewVersions": ["v1"], "clientConfig": {"service": {"name": "hook", "namespace": name}}}
-    crd = with_versions(custom_kind(group, "Converted"), "v1beta1", "v1")
+    crd = with_versions(custom_resource_definition(group, "Converted"), "v1beta1", "v1")
     crd = with_spec(crd, conversion={"strategy": "Webhook", "webhook": webhook})
-    objects = [crd, in_version(custom(group, "Converted", "old", size=1), "v1beta1"), dead_service()]
+    objects = [crd, in_version(custom_resource(group, "Converted", "old", size=1), "v1beta1"), dead_service()]
 
     with removed_afterwards(kube, "crd", crd["metadata"]["name"]):
         engine.repository.addon(name, *objects, deployment("hook"))
@@ -172,7 +187,7 @@ def test_conversion_webhook_backend_is_applied_while_conversion_fails(engine: En
         engine.repository.addon(name, *objects, deployment("hook", image="fixed"))
         second = engine.sync()[name]
 
-    applied = {each.key.kind for each in first.outcome.applied}
+    applied = {item.key.kind for item in first.result.applied}
     assert applied == {"Namespace", "CustomResourceDefinition", "Service", "Deployment"}
-    assert f"Converted {name}/old: conversion webhook for" in first.failure
+    assert f"Converted {name}/old: conversion webhook for" in first.error
     assert list(applied_at(second)) == [f"Deployment {name}/hook"]

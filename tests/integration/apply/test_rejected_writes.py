@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.apply.manifests import depending_on, live_objects, uid
 from tests.integration.apply.webhooks import removed_afterwards
 from tests.support.engine import Engine
@@ -57,37 +58,37 @@ def set_policy(kube: Kube, namespace: str, *, enforced: bool) -> None:
 
 def config_maps(kube: Kube, namespace: str) -> dict[str, str]:
     """Return the value in each ConfigMap, by name."""
-    found = live_objects(kube, namespace, "configmaps").values()
-    return {each["metadata"]["name"]: each["data"]["key"] for each in found}
+    objects = live_objects(kube, namespace, "configmaps").values()
+    return {live["metadata"]["name"]: live["data"]["key"] for live in objects}
 
 
 def test_rejected_writes_fail_the_sync_while_other_objects_are_applied_and_tracked(engine: Engine, kube: Kube) -> None:
     name = "apply-rejected"
     created, updated = f"ConfigMap {name}/rejected-create", f"ConfigMap {name}/rejected-update"
     engine.repository.addon(name, config_map("rejected-update"), config_map("stays"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     original = uid(kube.get("configmap", "rejected-update", name))
     set_policy(kube, name, enforced=True)
 
     names = ("rejected-create", "rejected-update", "added", "stays")
-    engine.repository.addon(name, *(config_map(each, data=CHANGED) for each in names))
+    engine.repository.addon(name, *(config_map(key, data=CHANGED) for key in names))
     run = engine.sync()[name]
 
     assert [(item.action, item.verdict) for item in (run.item(created), run.item(updated))] == [
         ("create", "verified"),
         ("update", "verified"),
     ]
-    assert run.outcome.phase == "Error"
-    assert all(text in run.failure for text in (created, updated, POLICY, "forbidden name")), run.failure
+    assert (run.result.phase, run.result.code) == ("Error", Code.APPLY_FAILED)
+    assert all(text in run.error for text in (created, updated, POLICY, "forbidden name")), run.error
     assert config_maps(kube, name) == {"rejected-update": "value", "added": "changed", "stays": "changed"}
     inventory = kube.inventory(name)
     assert inventory[f"ConfigMap {name}/added"] == inventory[f"ConfigMap {name}/stays"] == "applied"
     assert inventory.get(created) != "applied"
-    [entry] = (each for each in kube.addon(name)["status"]["objects"] if each["name"] == "rejected-update")
+    [entry] = (item for item in kube.addon(name)["status"]["objects"] if item["name"] == "rejected-update")
     assert entry["uid"] == original
 
     engine.repository.addon(name, config_map("stays", data=CHANGED))
-    run = engine.sync().synced()[name]
+    run = engine.sync().assert_synced()[name]
 
     assert run.pruned == [f"ConfigMap {name}/added", updated]
     assert kube.inventory(name) == {f"Namespace {name}": "applied", f"ConfigMap {name}/stays": "applied"}
@@ -97,27 +98,29 @@ def test_rejected_write_blocks_its_dependents_and_pruning_until_it_is_accepted(e
     name = "apply-rejected-dependency"
     stale = f"ConfigMap {name}/stale"
     engine.repository.addon(name, config_map("base"), config_map("stale"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     set_policy(kube, name, enforced=True)
-    needs = {"rejected": "base", "child": "rejected", "grandchild": "child", "sibling": "base"}
-    parts = [depending_on(config_map(each), f"/ConfigMap/{name}/{needed}") for each, needed in needs.items()]
+    dependencies = {"rejected": "base", "child": "rejected", "grandchild": "child", "sibling": "base"}
+    parts = [
+        depending_on(config_map(key), f"/ConfigMap/{name}/{dependency}") for key, dependency in dependencies.items()
+    ]
     engine.repository.addon(name, config_map("base", data=CHANGED), *parts)
 
     for _ in range(2):
-        run, reason = engine.sync()[name], f"waits for ConfigMap {name}/rejected"
+        run, reason = engine.sync()[name], Reason(Code.WAITING_FOR_OBJECT, objects=f"ConfigMap {name}/rejected")
 
-        assert run.outcome.phase == "Error"
-        assert POLICY in run.failure
-        held_back = {str(each.key): each.reason for each in run.outcome.held_back}
-        assert held_back == {f"ConfigMap {name}/child": reason, f"ConfigMap {name}/grandchild": reason}
-        assert all(f"{title} ({reason})" in run.outcome.error for title in held_back)
+        assert (run.result.phase, run.result.code) == ("Error", Code.APPLY_FAILED)
+        assert POLICY in run.error
+        blocked = {str(item.key): item.reason for item in run.result.blocked}
+        assert blocked == {f"ConfigMap {name}/child": reason, f"ConfigMap {name}/grandchild": reason}
+        assert all(f"{title} ({reason})" in run.result.error for title in blocked)
         assert config_maps(kube, name) == {"base": "changed", "sibling": "value", "stale": "value"}
         assert (run.actions[stale], run.pruned, kube.inventory(name)[stale]) == ("prune", [], "applied")
 
     set_policy(kube, name, enforced=False)
-    run = engine.sync().synced()[name]
+    run = engine.sync().assert_synced()[name]
 
     assert run.pruned == [stale]
-    assert set(config_maps(kube, name)) == {"base", *needs}
-    titles = [f"Namespace {name}", *(f"ConfigMap {name}/{each}" for each in ("base", *needs))]
+    assert set(config_maps(kube, name)) == {"base", *dependencies}
+    titles = [f"Namespace {name}", *(f"ConfigMap {name}/{key}" for key in ("base", *dependencies))]
     assert kube.inventory(name) == dict.fromkeys(titles, "applied")

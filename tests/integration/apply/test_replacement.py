@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.apply.manifests import (
-    claim_templates,
-    live_objects,
+    pvc_templates,
     replaceable,
     reported_field,
     stateful_set,
@@ -18,15 +17,16 @@ from tests.integration.apply.manifests import (
     with_selector,
     with_spec,
 )
-from tests.support.engine import Engine, Run
+from tests.integration.apply.upgrade import Upgrade, run_upgrade
+from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, deployment, job, volume
+from tests.support.objects import config_map, deployment, job, persistent_volume
 
 pytestmark = pytest.mark.case("B33")
 
 NAME = "apply-replace"
 KINDS = ("statefulsets", "deployments", "jobs", "configmaps", "pvc", "pods")
-# For each replaced object: the immutable field, the cascade, and a removed and an added line of the diff.
+# For each replaced object: the immutable field, the propagation policy, and a removed and an added line of the diff.
 REPLACED = {
     f"StatefulSet {NAME}/db": ("spec.volumeClaimTemplates", "Orphan", "storage: 1Gi", "storage: 2Gi"),
     f"StatefulSet {NAME}/cleanup": ("spec.serviceName", "Orphan", "serviceName: old", "serviceName: new"),
@@ -34,45 +34,42 @@ REPLACED = {
     f"Job {NAME}/migrate": ("spec.template", "Foreground", "image: old", "image: new"),
     f"Deployment {NAME}/web": ("spec.selector", "Foreground", "app: web-old", "app: web-new"),
 }
+EFFECTS = {
+    "db": Code.PODS_KEPT,
+    "cleanup": Code.PODS_KEPT,
+    "selector": Code.PVCS_KEPT,
+    "migrate": Code.PODS_DELETED,
+    "web": Code.PODS_DELETED,
+}
 
 
 def workloads(version: str, storage: str) -> list[Object]:
     def database(name: str, storage: str = "1Gi") -> Object:
-        return stateful_set(name, replicas=1, volumeClaimTemplates=claim_templates(storage, NAME))
+        return stateful_set(name, replicas=1, volumeClaimTemplates=pvc_templates(storage, NAME))
 
-    deletes_claims = {"whenDeleted": "Delete", "whenScaled": "Retain"}
+    retention = {"whenDeleted": "Delete", "whenScaled": "Retain"}
     return [
         database("db", storage),
-        with_spec(database("cleanup"), serviceName=version, persistentVolumeClaimRetentionPolicy=deletes_claims),
+        with_spec(database("cleanup"), serviceName=version, persistentVolumeClaimRetentionPolicy=retention),
         with_selector(database("selector"), f"selector-{version}"),
         with_container(job("migrate"), image=version),
         with_selector(deployment("web"), f"web-{version}"),
     ]
 
 
-@dataclass(frozen=True)
-class Upgrade:
-    before: dict[str, Object]
-    preview: Run
-    sync: Run
-    next_preview: Run
-    after: dict[str, Object]
-
-
 @pytest.fixture(scope="module")
 def upgrade(new_engine: Callable[[], Engine], kube: Kube) -> Upgrade:
     engine = new_engine()
     for number in range(3):
-        kube.create(with_spec(volume(f"{NAME}-{number}"), storageClassName=NAME))
+        kube.create(with_spec(persistent_volume(f"{NAME}-{number}"), storageClassName=NAME))
     engine.repository.addon(NAME, *workloads("old", "1Gi"), config_map("mutable"), config_map("stale"))
-    engine.sync().synced()
-    before = live_objects(kube, NAME, *KINDS)
+    engine.sync().assert_synced()
     changed = config_map("mutable", data={"key": "new"})
     engine.repository.addon(NAME, *map(replaceable, workloads("new", "2Gi")), changed)
-    return Upgrade(before, engine.preview(), engine.sync(), engine.preview(), live_objects(kube, NAME, *KINDS))
+    return run_upgrade(engine, kube, NAME, *KINDS)
 
 
-def test_preview_shows_replacement_with_its_cascade_and_diff(upgrade: Upgrade, kube: Kube) -> None:
+def test_preview_shows_replacement_with_its_propagation_policy_and_diff(upgrade: Upgrade, kube: Kube) -> None:
     run = upgrade.preview[NAME]
 
     assert run.actions == {
@@ -81,17 +78,15 @@ def test_preview_shows_replacement_with_its_cascade_and_diff(upgrade: Upgrade, k
         f"ConfigMap {NAME}/mutable": "update",
         f"ConfigMap {NAME}/stale": "prune",
     }
-    for title, (changed, cascade, removed, added) in REPLACED.items():
+    for title, (changed, policy, removed, added) in REPLACED.items():
         item, field = run.item(title), reported_field(kube, title, changed)
-        assert (item.verdict, item.immutable, item.cascade) == ("verified", [field], cascade)
-        assert f"{field} can't be changed in place, so it is deleted and made anew; its pods" in item.reason
-        lines = {line[:1] + line[1:].strip(" -") for line in item.unified().splitlines()}
-        assert {f"-{removed}", f"+{added}"} <= lines
+        assert (item.verdict, item.blockers.immutable_fields, item.propagation_policy) == ("verified", [field], policy)
+        assert item.reason == Reason(Code.REPLACE_REQUESTED, fields=field)
+        assert item.notes[0].code == EFFECTS[item.key.name]
+        assert {f"-{removed}", f"+{added}"} <= upgrade.diff_lines(NAME, title)
 
 
 def test_sync_recreates_objects_with_the_replace_annotation(upgrade: Upgrade) -> None:
-    upgrade.sync.synced()
-
     for title in REPLACED:
         assert uid(upgrade.after[title]) != uid(upgrade.before[title]), title
     [template] = upgrade.after[f"StatefulSet {NAME}/db"]["spec"]["volumeClaimTemplates"]
@@ -103,9 +98,9 @@ def test_sync_recreates_objects_with_the_replace_annotation(upgrade: Upgrade) ->
 @pytest.mark.parametrize("name", ["db", "cleanup"])
 def test_replaced_stateful_set_keeps_its_pods_and_pvcs(upgrade: Upgrade, name: str) -> None:
     """This holds even for `cleanup`, whose retention policy deletes the PVCs with the StatefulSet."""
-    pod, claim = f"Pod {NAME}/{name}-0", f"PersistentVolumeClaim {NAME}/data-{name}-0"
+    pod, pvc = f"Pod {NAME}/{name}-0", f"PersistentVolumeClaim {NAME}/data-{name}-0"
 
-    for title in (pod, claim):
+    for title in (pod, pvc):
         assert uid(upgrade.after[title]) == uid(upgrade.before[title])
         assert "deletionTimestamp" not in upgrade.after[title]["metadata"]
     [owner] = upgrade.after[pod]["metadata"]["ownerReferences"]
@@ -113,25 +108,24 @@ def test_replaced_stateful_set_keeps_its_pods_and_pvcs(upgrade: Upgrade, name: s
 
 
 def test_stateful_set_with_new_selector_gets_new_pods_and_keeps_its_pvcs(upgrade: Upgrade) -> None:
-    claim = f"PersistentVolumeClaim {NAME}/data-selector-0"
+    pvc = f"PersistentVolumeClaim {NAME}/data-selector-0"
 
-    assert "its claims stay" in upgrade.preview[NAME].item(f"StatefulSet {NAME}/selector").reason
     assert upgrade.after[f"Pod {NAME}/selector-0"]["metadata"]["labels"]["app"] == "selector-new"
-    assert uid(upgrade.after[claim]) == uid(upgrade.before[claim])
+    assert uid(upgrade.after[pvc]) == uid(upgrade.before[pvc])
 
 
 def test_invalid_replacement_stops_the_addon_and_keeps_the_live_object(engine: Engine) -> None:
     name = "apply-replace-invalid"
     engine.repository.addon(name, deployment("web", replicas=0), config_map("mutable"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     invalid = replaceable(with_selector(deployment("web", replicas=-1), "other"))
     engine.repository.addon(name, invalid, config_map("mutable", data={"key": "new"}))
     run = engine.sync()
 
     item = run[name].item(f"Deployment {name}/web")
-    assert (item.action, item.immutable) == ("blocked", [])
-    assert "spec.replicas" in item.reason
-    assert "the API server refuses it" in item.reason
-    assert run[name].plan.gate == "refused"
+    assert (item.action, item.blockers.immutable_fields) == ("blocked", [])
+    assert item.code == Code.REJECTED
+    assert "spec.replicas" in item.message
+    assert run[name].gate == ("preflight", Code.PREFLIGHT_FAILED)
     assert not run.requests.writes.on_objects

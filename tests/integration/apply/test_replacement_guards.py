@@ -7,10 +7,11 @@ from dataclasses import dataclass
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.apply.manifests import (
     annotated,
-    claim_templates,
     live_objects,
+    pvc_templates,
     replaceable,
     spec_schema,
     stateful_set,
@@ -22,15 +23,23 @@ from tests.integration.apply.manifests import (
 )
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object, wait_until
-from tests.support.objects import config_map, custom, custom_kind, deployment, volume, volume_claim
+from tests.support.objects import (
+    config_map,
+    custom_resource,
+    custom_resource_definition,
+    deployment,
+    persistent_volume,
+    persistent_volume_claim,
+)
 
 GROUP = "guards.apply.test"
 DATABASES, SCOPED, STORED = (f"{plural}.{GROUP}" for plural in ("databases", "scopeds", "storeds"))
 GUARDED, RACED = "apply-replace-guarded", "apply-replace-raced"
+PROTECTED = str(Reason(Code.PROTECTED_KIND))
 
 
 def database(name: str, size: int) -> Object:
-    return replaceable(custom(GROUP, "Database", name, size=size, color="red"))
+    return replaceable(custom_resource(GROUP, "Database", name, size=size, color="red"))
 
 
 def guarded_objects(size: int, version: str, scope: str) -> list[Object]:
@@ -40,28 +49,28 @@ def guarded_objects(size: int, version: str, scope: str) -> list[Object]:
     objects = [
         database("owner", size),
         database("empty", size),
-        with_selector(with_spec(cleanup, volumeClaimTemplates=claim_templates("1Gi", "none")), f"cleanup-{version}"),
+        with_selector(with_spec(cleanup, volumeClaimTemplates=pvc_templates("1Gi", "none")), f"cleanup-{version}"),
         with_selector(kept, f"kept-{version}"),
-        with_spec(custom_kind(GROUP, "Scoped"), scope=scope),
-        with_versions(custom_kind(GROUP, "Stored"), version),
-        with_spec(volume(GUARDED), hostPath={"path": f"/{version}"}),
+        with_spec(custom_resource_definition(GROUP, "Scoped"), scope=scope),
+        with_versions(custom_resource_definition(GROUP, "Stored"), version),
+        with_spec(persistent_volume(GUARDED), hostPath={"path": f"/{version}"}),
         storage_class(GUARDED, parameters={"pool": version}),
     ]
     return [*map(replaceable, objects), config_map("mutable", data={"version": version})]
 
 
-def add_claim(kube: Kube, owner: str, namespace: str) -> None:
+def add_pvc(kube: Kube, owner: str, namespace: str) -> None:
     """Create a PVC that is garbage collected with its owner, as a database operator does."""
     live = kube.get(DATABASES, owner, namespace)
-    claim = volume_claim(f"data-{owner}", namespace, volume="none")
+    pvc = persistent_volume_claim(f"data-{owner}", namespace, volume="none")
     reference = {"apiVersion": live["apiVersion"], "kind": live["kind"], "name": owner, "uid": uid(live)}
-    claim["metadata"]["ownerReferences"] = [reference]
-    kube.create(claim)
+    pvc["metadata"]["ownerReferences"] = [reference]
+    kube.create(pvc)
 
 
 @dataclass(frozen=True)
 class Upgrade:
-    """`before` holds the objects of both add-ons right before the sync starts to write."""
+    """The runs of an upgrade. `before` holds the objects of both add-ons between planning and the first write."""
 
     preview: Run
     before: dict[str, Object]
@@ -89,7 +98,7 @@ def upgrade(new_engine: Callable[[], Engine], kube: Kube) -> Upgrade:
         return crds | live_objects(kube, GUARDED, *kinds) | live_objects(kube, RACED, DATABASES, "pvc")
 
     def interfere() -> None:
-        add_claim(kube, "late", RACED)
+        add_pvc(kube, "late", RACED)
         old = kube.get(DATABASES, "deleted", RACED)
         kube.delete(DATABASES, "deleted", RACED)
         metadata = {field: old["metadata"][field] for field in ("name", "namespace", "labels", "annotations")}
@@ -97,30 +106,31 @@ def upgrade(new_engine: Callable[[], Engine], kube: Kube) -> Upgrade:
         kube.patch(DATABASES, "edited", {"spec": {"color": "blue"}}, RACED)
         before.update(read())
 
-    crd = custom_kind(GROUP, "Database")
+    crd = custom_resource_definition(GROUP, "Database")
     spec_schema(crd)["properties"]["size"]["x-kubernetes-validations"] = [{"rule": "self == oldSelf"}]
     kube.create(crd)
     wait_until(lambda: kube.serves(DATABASES), "the CRD is served")
     write(1, "v1beta1", "Namespaced")
-    engine.sync().synced()
+    engine.sync().assert_synced()
     wait_until(lambda: kube.find("pvc", "data-cleanup-0", GUARDED), "the StatefulSet has its PVC")
-    add_claim(kube, "owner", GUARDED)
+    add_pvc(kube, "owner", GUARDED)
     write(2, "v1", "Cluster")
-    return Upgrade(engine.preview(), before, engine.sync(meanwhile=interfere), read())
+    return Upgrade(engine.preview(), before, engine.sync(after_planning=interfere), read())
 
 
 def test_owner_of_a_pvc_is_not_replaced(upgrade: Upgrade) -> None:
-    owner, claim = f"Database {GUARDED}/owner", f"PersistentVolumeClaim {GUARDED}/data-owner"
+    owner, pvc = f"Database {GUARDED}/owner", f"PersistentVolumeClaim {GUARDED}/data-owner"
 
     for run in (upgrade.preview, upgrade.sync):
         item = run[GUARDED].item(owner)
-        assert (item.action, item.immutable) == ("blocked", ["spec.size"])
-        assert f"not replaced: {claim} would go with it: it is its owner" in item.reason
+        assert (item.action, item.blockers.immutable_fields) == ("blocked", ["spec.size"])
+        assert item.code == Code.REPLACE_BLOCKED
+        assert str(Reason(Code.CASCADES_TO_PROTECTED, object=pvc)) in item.message
     assert upgrade.sync.phases[GUARDED] == "Error"
-    upgrade.assert_kept(owner, claim)
+    upgrade.assert_kept(owner, pvc)
 
 
-def test_unprotected_objects_are_replaced_or_updated_next_to_protected_ones(upgrade: Upgrade) -> None:
+def test_unprotected_objects_are_applied_despite_protected_ones(upgrade: Upgrade) -> None:
     title = f"Database {GUARDED}/empty"
 
     assert upgrade.preview[GUARDED].actions[title] == "replace"
@@ -133,8 +143,8 @@ def test_unprotected_objects_are_replaced_or_updated_next_to_protected_ones(upgr
 def test_stateful_set_is_not_replaced_if_its_pvcs_would_be_deleted(upgrade: Upgrade) -> None:
     item = upgrade.sync[GUARDED].item(f"StatefulSet {GUARDED}/cleanup")
 
-    assert item.action == "blocked"
-    assert "its PersistentVolumeClaims would go with it" in item.reason
+    assert (item.action, item.code) == ("blocked", Code.REPLACE_BLOCKED)
+    assert str(Reason(Code.PVC_RETENTION_POLICY)) in item.message
     upgrade.assert_kept(str(item.key), f"PersistentVolumeClaim {GUARDED}/data-cleanup-0")
 
 
@@ -142,31 +152,28 @@ def test_stateful_set_is_not_replaced_if_its_pvcs_would_be_deleted(upgrade: Upgr
 def test_object_with_keep_policy_is_not_replaced(upgrade: Upgrade) -> None:
     item = upgrade.sync[GUARDED].item(f"Deployment {GUARDED}/kept")
 
-    assert item.action == "blocked"
-    assert "annotation helm.sh/resource-policy: keep" in item.reason
+    assert (item.action, item.code) == ("blocked", Code.REPLACE_BLOCKED)
+    assert "helm.sh/resource-policy: keep" in item.message
     upgrade.assert_kept(str(item.key))
 
 
 @pytest.mark.case("trap-21")
 @pytest.mark.parametrize(
-    ("title", "field", "reason"),
+    ("title", "field", "code", "detail"),
     [
-        (
-            f"CustomResourceDefinition {SCOPED}",
-            "spec.scope",
-            "A CustomResourceDefinition is never deleted automatically",
-        ),
-        (f"CustomResourceDefinition {STORED}", "spec.versions", "Objects may be stored as v1beta1: migrate them"),
-        (f"PersistentVolume {GUARDED}", "spec.persistentvolumesource", "A PersistentVolume is never deleted"),
-        (f"StorageClass {GUARDED}", "parameters", "A StorageClass is never deleted automatically"),
+        (f"CustomResourceDefinition {SCOPED}", "spec.scope", Code.REPLACE_BLOCKED, PROTECTED),
+        (f"CustomResourceDefinition {STORED}", "spec.versions", Code.STORED_VERSION_IN_USE, "version v1beta1"),
+        (f"PersistentVolume {GUARDED}", "spec.persistentvolumesource", Code.REPLACE_BLOCKED, PROTECTED),
+        (f"StorageClass {GUARDED}", "parameters", Code.REPLACE_BLOCKED, PROTECTED),
     ],
     ids=["crd-scope", "crd-stored-version", "volume", "storage-class"],
 )
-def test_protected_kinds_are_never_replaced(upgrade: Upgrade, title: str, field: str, reason: str) -> None:
+def test_protected_kinds_are_never_replaced(upgrade: Upgrade, title: str, field: str, code: Code, detail: str) -> None:
     for run in (upgrade.preview, upgrade.sync):
         item = run[GUARDED].item(title)
-        assert (item.action, item.verdict, item.immutable) == ("blocked", "verified", [field])
-        assert reason in item.reason
+        assert (item.action, item.verdict, item.blockers.immutable_fields) == ("blocked", "verified", [field])
+        assert item.code == code
+        assert detail in item.message
     upgrade.assert_kept(title)
 
 
@@ -174,7 +181,7 @@ def test_object_that_gained_a_pvc_after_planning_is_not_replaced(upgrade: Upgrad
     run, title = upgrade.sync[RACED], f"Database {RACED}/late"
 
     assert run.item(title, final=True).action == "replace"
-    assert title in run.failure
+    assert title in run.error
     upgrade.assert_kept(title, f"PersistentVolumeClaim {RACED}/data-late")
 
 
@@ -182,10 +189,10 @@ def test_object_recreated_after_planning_is_not_replaced(upgrade: Upgrade) -> No
     run, title = upgrade.sync[RACED], f"Database {RACED}/deleted"
 
     assert run.item(title, final=True).action == "replace"
-    assert run.item(title, final=True).uid != uid(upgrade.before[title])
-    assert run.outcome.phase == "Error"
-    assert f"{title}: it was deleted and made again since the plan was made" in run.failure
-    assert "Nothing was changed on it; run again" in run.failure
+    assert run.item(title, final=True).live.uid != uid(upgrade.before[title])
+    assert (run.result.phase, run.result.code) == ("Error", Code.APPLY_FAILED)
+    assert f"{title}: another client recreated the object after planning" in run.error
+    assert "This run did not change the object" in run.error
     upgrade.assert_kept(title)
 
 
@@ -193,6 +200,6 @@ def test_object_edited_after_planning_is_not_replaced(upgrade: Upgrade) -> None:
     run, title = upgrade.sync[RACED], f"Database {RACED}/edited"
 
     assert run.item(title, final=True).action == "replace"
-    assert title in run.failure
+    assert title in run.error
     assert upgrade.after[title]["spec"] == {"size": 1, "color": "blue"}
     upgrade.assert_kept(title)

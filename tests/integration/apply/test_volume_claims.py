@@ -9,10 +9,11 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.apply.manifests import (
     annotated,
-    claim_spec,
     live_objects,
+    pvc_spec,
     replaceable,
     storage_class,
     uid,
@@ -21,7 +22,7 @@ from tests.integration.apply.manifests import (
 from tests.integration.apply.webhooks import removed_afterwards
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object, wait_until
-from tests.support.objects import config_map, namespace, volume
+from tests.support.objects import config_map, namespace, persistent_volume
 
 pytestmark = pytest.mark.case("B29")
 
@@ -31,28 +32,28 @@ IS_DEFAULT = "storageclass.kubernetes.io/is-default-class"
 BOUND = ("same", "smaller", "larger", "class", "expandable")
 
 
-def claim(name: str, storage: str, **spec: Any) -> Object:
+def pvc(name: str, storage: str, **spec: Any) -> Object:
     head = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name}}
-    return {**head, "spec": claim_spec(storage, **spec)}
+    return {**head, "spec": pvc_spec(storage, **spec)}
 
 
-def create_claims(kube: Kube) -> None:
+def create_pvcs(kube: Kube) -> None:
     """Create PVCs with fields that no source has: a defaulted storage class and the name of a bound volume."""
     default = annotated(storage_class(DEFAULT_CLASS), {IS_DEFAULT: "true"})
     kube.create(default, storage_class(EXPANDABLE_CLASS, allowVolumeExpansion=True), namespace(NAME))
-    claims = [claim(name, "10Gi") for name in ("same", "smaller", "larger", "class", "unbound")]
-    items = [*claims, claim("expandable", "10Gi", storageClassName=EXPANDABLE_CLASS), config_map("other")]
+    pvcs = [pvc(name, "10Gi") for name in ("same", "smaller", "larger", "class", "unbound")]
+    items = [*pvcs, pvc("expandable", "10Gi", storageClassName=EXPANDABLE_CLASS), config_map("other")]
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
     kube.kubectl("apply", "--validate=false", f"--namespace={NAME}", "--filename=-", text=text)
     wait_until(
-        lambda: all("storageClassName" in each["spec"] for each in kube.list("pvc", namespace=NAME)),
+        lambda: all("storageClassName" in live["spec"] for live in kube.list("pvc", namespace=NAME)),
         "the default class is assigned",
     )
     kube.annotate("storageclass", DEFAULT_CLASS, {IS_DEFAULT: None})
     for name in BOUND:
         class_name = EXPANDABLE_CLASS if name == "expandable" else DEFAULT_CLASS
         spec = {"capacity": {"storage": "10Gi"}, "claimRef": {"namespace": NAME, "name": name}}
-        kube.create(with_spec(volume(f"{NAME}-{name}"), storageClassName=class_name, **spec))
+        kube.create(with_spec(persistent_volume(f"{NAME}-{name}"), storageClassName=class_name, **spec))
     wait_until(
         lambda: all(kube.get("pvc", name, NAME)["status"]["phase"] == "Bound" for name in BOUND), "the PVCs are bound"
     )
@@ -69,18 +70,18 @@ class Adoption:
 @pytest.fixture(scope="module")
 def adoption(new_engine: Callable[[], Engine], kube: Kube) -> Adoption:
     engine = new_engine()
-    engine.repository.addon(UNCHANGED, claim("same", "10Gi"), namespace=NAME, adopt=True)
+    engine.repository.addon(UNCHANGED, pvc("same", "10Gi"), namespace=NAME, adopt=True)
     changes = [
-        claim("smaller", "8Gi"),
-        claim("larger", "12Gi"),
-        claim("class", "10Gi", storageClassName=""),
-        replaceable(claim("unbound", "12Gi")),
-        claim("expandable", "12Gi", storageClassName=EXPANDABLE_CLASS),
+        pvc("smaller", "8Gi"),
+        pvc("larger", "12Gi"),
+        pvc("class", "10Gi", storageClassName=""),
+        replaceable(pvc("unbound", "12Gi")),
+        pvc("expandable", "12Gi", storageClassName=EXPANDABLE_CLASS),
         config_map("other", data={"key": "new"}),
     ]
     engine.repository.addon(NAME, *changes, namespace=NAME, adopt=True, allowAdoptChanges=True, wait=0)
     with removed_afterwards(kube, "storageclass", DEFAULT_CLASS):
-        create_claims(kube)
+        create_pvcs(kube)
         before = live_objects(kube, NAME, "pvc")
         return Adoption(before, engine.preview(), engine.sync(), live_objects(kube, NAME, "pvc", "configmaps"))
 
@@ -88,8 +89,8 @@ def adoption(new_engine: Callable[[], Engine], kube: Kube) -> Adoption:
 def test_bound_pvc_has_no_diff_against_its_source(adoption: Adoption) -> None:
     item = adoption.preview[UNCHANGED].item(f"PersistentVolumeClaim {NAME}/same")
 
-    assert (item.action, item.verdict, item.patch) == ("adopt", "verified", [])
-    adoption.sync.synced(UNCHANGED)
+    assert (item.action, item.verdict, item.diff.patch) == ("adopt", "verified", [])
+    adoption.sync.assert_synced(UNCHANGED)
 
 
 @pytest.mark.parametrize(
@@ -104,10 +105,11 @@ def test_bound_pvc_has_no_diff_against_its_source(adoption: Adoption) -> None:
 def test_rejected_pvc_change_shows_api_server_message(adoption: Adoption, name: str, field: str, message: str) -> None:
     for run in (adoption.preview, adoption.sync):
         item = run[NAME].item(f"PersistentVolumeClaim {NAME}/{name}")
-        assert (item.action, item.verdict, item.immutable) == ("blocked", "verified", [field])
-        assert message in item.reason
-        assert "\n" not in item.reason
-        assert "A PersistentVolumeClaim is never deleted automatically" in item.reason
+        assert (item.action, item.verdict, item.blockers.immutable_fields) == ("blocked", "verified", [field])
+        assert message in item.message
+        assert "\n" not in item.message
+        assert item.code == Code.REPLACE_BLOCKED
+        assert str(Reason(Code.PROTECTED_KIND)) in item.message
         assert run.phases[NAME] == "Error"
 
 

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.apply.manifests import applied_at, depending_on, ready_at, slow_to_start
 from tests.integration.apply.webhooks import VALIDATING, dead_service, removed_afterwards, webhook
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom, custom_kind, deployment
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, deployment
 
 GROUP = "order.apply.test"
 HEALTHY, BROKEN, REVERSED = "apply-backend-healthy", "apply-backend-broken", "apply-backend-reversed"
@@ -20,7 +21,7 @@ API_SERVICE = f"v1.metrics.{GROUP}"
 
 def operator(name: str, backend: Object, *objects: Object) -> list[Object]:
     """Return an operator in a typical chart's order: a custom resource, its webhook, and the backend last."""
-    guarded = custom(GROUP, "Guarded", "first", size=1)
+    guarded = custom_resource(GROUP, "Guarded", "first", size=1)
     return [guarded, webhook(name, name, "guardeds", group=GROUP), *objects, dead_service(), backend]
 
 
@@ -41,7 +42,7 @@ def api_service(namespace: str) -> Object:
 def run(new_engine: Callable[[], Engine], kube: Kube) -> Iterator[Run]:
     engine = new_engine()
     addon = engine.repository.addon
-    addon(HEALTHY, *operator(HEALTHY, slow_to_start(deployment("hook")), custom_kind(GROUP, "Guarded")))
+    addon(HEALTHY, *operator(HEALTHY, slow_to_start(deployment("hook")), custom_resource_definition(GROUP, "Guarded")))
     unready = deployment("hook", outcome="unready")
     addon(BROKEN, *operator(BROKEN, unready, api_service(BROKEN)), dependsOn=[HEALTHY], wait=1)
     late = depending_on(deployment("hook"), f"admissionregistration.k8s.io/{VALIDATING}//{REVERSED}")
@@ -57,7 +58,7 @@ def run(new_engine: Callable[[], Engine], kube: Kube) -> Iterator[Run]:
 
 @pytest.mark.case("trap-14")
 def test_webhook_is_created_after_its_backend_is_ready(run: Run, kube: Kube) -> None:
-    written = applied_at(run.synced(HEALTHY)[HEALTHY])
+    written = applied_at(run.assert_synced(HEALTHY)[HEALTHY])
 
     assert ready_at(kube, HEALTHY, "hook") < written[f"{VALIDATING} {HEALTHY}"]
     assert written[f"Guarded {HEALTHY}/first"] < written[f"{VALIDATING} {HEALTHY}"]
@@ -66,12 +67,12 @@ def test_webhook_is_created_after_its_backend_is_ready(run: Run, kube: Kube) -> 
 @pytest.mark.case("trap-14", "trap-16")
 def test_webhook_and_api_service_are_not_created_while_their_backend_is_unready(run: Run, kube: Kube) -> None:
     """The webhook would reject objects of any add-on, and the APIService would block every namespace deletion."""
-    outcome, reason = run[BROKEN].outcome, f"waits for Deployment {BROKEN}/hook"
+    result, reason = run[BROKEN].result, Reason(Code.WAITING_FOR_OBJECT, objects=f"Deployment {BROKEN}/hook")
 
-    assert outcome.phase == "Error"
-    held_back = {str(each.key): each.reason for each in outcome.held_back}
-    assert held_back == {f"{VALIDATING} {BROKEN}": reason, f"APIService {API_SERVICE}": reason}
-    assert f"{VALIDATING} {BROKEN} ({reason})" in outcome.error
+    assert (result.phase, result.code) == ("Error", Code.NOT_READY)
+    blocked = {str(item.key): item.reason for item in result.blocked}
+    assert blocked == {f"{VALIDATING} {BROKEN}": reason, f"APIService {API_SERVICE}": reason}
+    assert f"{VALIDATING} {BROKEN} ({reason})" in result.error
     assert kube.find(VALIDATING, BROKEN) is None
     assert kube.find("apiservice", API_SERVICE) is None
     assert kube.find(f"guardeds.{GROUP}", "first", BROKEN)
@@ -79,11 +80,11 @@ def test_webhook_and_api_service_are_not_created_while_their_backend_is_unready(
 
 @pytest.mark.case("trap-14")
 def test_depends_on_annotation_puts_webhook_before_its_backend(run: Run) -> None:
-    addon, backend = run.synced(REVERSED)[REVERSED], f"Deployment {REVERSED}/hook"
+    addon, backend = run.assert_synced(REVERSED)[REVERSED], f"Deployment {REVERSED}/hook"
 
     assert applied_at(addon)[f"{VALIDATING} {REVERSED}"] < applied_at(addon)[backend]
     assert addon.item(f"{VALIDATING} {REVERSED}").warnings == [
-        f"does not wait for {backend} (answers it): rendimiento.ai/depends-on of {backend} asks for the opposite"
+        f"not waiting for {backend} (service backend): rendimiento.ai/depends-on on {backend} reverses the order"
     ]
 
 
@@ -97,12 +98,12 @@ def test_plan_puts_crds_first_and_webhooks_last(run: Run) -> None:
 
 @pytest.mark.case("trap-15")
 def test_dependent_addon_starts_after_its_dependency_is_ready(run: Run, kube: Kube) -> None:
-    run.synced(AFTER_HEALTHY)
+    run.assert_synced(AFTER_HEALTHY)
 
     assert ready_at(kube, HEALTHY, "hook") < min(applied_at(run[AFTER_HEALTHY]).values())
 
 
 @pytest.mark.case("trap-15")
 def test_dependent_addon_is_skipped_if_its_dependency_is_unready(run: Run, kube: Kube) -> None:
-    assert BROKEN in run[AFTER_BROKEN].outcome.skipped
+    assert run[AFTER_BROKEN].result.skip_reason == Reason(Code.DEPENDENCY_FAILED, addon=BROKEN)
     assert kube.find("configmap", "one", AFTER_BROKEN) is None

@@ -6,6 +6,7 @@ import base64
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.chart_repository import write_chart
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
@@ -49,36 +50,38 @@ automountServiceAccountToken: {{ .Values.mount }}
 
 
 def service_account(name: str, *, mount: object) -> Object:
-    head = {"apiVersion": "v1", "kind": "ServiceAccount"}
-    return {**head, "metadata": {"name": name}, "automountServiceAccountToken": mount}
+    type_meta = {"apiVersion": "v1", "kind": "ServiceAccount"}
+    return {**type_meta, "metadata": {"name": name}, "automountServiceAccountToken": mount}
 
 
 @pytest.mark.case("B56")
 def test_expressions_in_manifests_secrets_and_values_are_not_substituted(
     engine: Engine, kube: Kube, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    place, repository = "literal-strings", engine.repository
+    target, repository = "literal-strings", engine.repository
     for variable in ("CLUSTER", "A", "x"):
         monkeypatch.setenv(variable, "from the environment")
-    kube.create(namespace(place))
-    hidden = {key: f"not-to-be-shown {text}" for key, text in EXPRESSIONS.items()}
-    repository.addon("literal-plain", config_map("plain", data=EXPRESSIONS), secret("a", data=hidden), namespace=place)
-    repository.addon("literal-built", config_map("built", data=EXPRESSIONS), namespace=place)
+    kube.create(namespace(target))
+    secret_data = {key: f"not-to-be-shown {text}" for key, text in EXPRESSIONS.items()}
+    repository.addon(
+        "literal-plain", config_map("plain", data=EXPRESSIONS), secret("a", data=secret_data), namespace=target
+    )
+    repository.addon("literal-built", config_map("built", data=EXPRESSIONS), namespace=target)
     literals = [f"{key}={text}" for key, text in EXPRESSIONS.items()]
     generator = {"name": "generated", "literals": literals, "options": {"disableNameSuffixHash": True}}
     kustomization = {"resources": ["objects.yaml"], "configMapGenerator": [generator]}
     repository.write("literal-built/kustomization.yaml", [kustomization])
     values = {"text": " ".join(EXPRESSIONS.values())}
-    repository.define("literal-chart", namespace=place, values=values)
+    repository.define("literal-chart", namespace=target, values=values)
     write_chart(repository.path, "literal-chart", "1.0.0", {"templates/a.yaml": TEXT_TEMPLATE})
 
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     for name in ("plain", "built", "generated"):
-        assert kube.get("configmap", name, place)["data"] == EXPRESSIONS
-    assert kube.get("configmap", "chart", place)["data"] == values
-    encoded = kube.get("secret", "a", place)["data"]
-    assert {key: base64.b64decode(value).decode() for key, value in encoded.items()} == hidden
+        assert kube.get("configmap", name, target)["data"] == EXPRESSIONS
+    assert kube.get("configmap", "chart", target)["data"] == values
+    encoded = kube.get("secret", "a", target)["data"]
+    assert {key: base64.b64decode(value).decode() for key, value in encoded.items()} == secret_data
 
 
 @pytest.mark.case("B66")
@@ -87,7 +90,7 @@ def test_chart_values_keep_their_yaml_types(engine: Engine, kube: Kube) -> None:
     engine.repository.define(addon, values={"port": 8080, "number": "0123", "mount": False})
     write_chart(engine.repository.path, addon, "1.0.0", {"templates/a.yaml": TYPED_TEMPLATE})
 
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert kube.get("service", "chart", addon)["spec"]["ports"][0]["port"] == 8080
     assert kube.get("configmap", "chart", addon)["data"] == {"number": "0123", "kinds": "float64 string bool"}
@@ -99,7 +102,7 @@ def test_manifest_types_are_kept_and_a_wrong_type_is_reported_with_its_path(engi
     addon = "literal-types"
     valid = [service("a", port=8080), deployment("a", replicas=2), service_account("a", mount=True)]
     engine.repository.addon(addon, *valid, config_map("a", data={"five": "5"}))
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert kube.get("service", "a", addon)["spec"]["ports"][0]["port"] == 8080
     assert kube.get("deployment", "a", addon)["spec"]["replicas"] == 2
@@ -117,16 +120,18 @@ def test_manifest_types_are_kept_and_a_wrong_type_is_reported_with_its_path(engi
     )
     preview, sync = engine.preview(), engine.sync()
 
-    for kind, path, types in (
+    for kind, path, type_error in (
         ("Service", "spec.ports", "expected numeric (int or float), got string"),
         ("Deployment", "spec.replicas", "expected numeric (int or float), got string"),
         ("ConfigMap", "data.five", "expected string, got 5"),
         ("ServiceAccount", "automountServiceAccountToken", "expected boolean, got &{true}"),
     ):
-        start = f"{kind} {addon}/b (blocked, verified): the API server refuses it: "
+        assert preview[addon].codes[f"{kind} {addon}/b"] == Code.REJECTED
+        start = f"{kind} {addon}/b (blocked, verified): "
         [line] = [line for line in preview.output.splitlines() if line.startswith(start)]
         assert path in line
-        assert types in line
+        assert type_error in line
     assert sync.phases == preview.phases == {addon: "Error"}
-    assert sync.why(addon) == preview.why(addon)
+    assert sync.reason(addon) == preview.reason(addon) == Code.PREFLIGHT_FAILED
+    assert sync.message(addon) == preview.message(addon)
     assert not sync.requests.writes.on_objects

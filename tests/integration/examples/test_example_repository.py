@@ -12,11 +12,12 @@ from typing import Any
 import pytest
 import yaml
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.ansible_driver import ROOT
 from tests.support.chart_repository import ChartRepository
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object, conditions
-from tests.support.logged_programs import take_calls
+from tests.support.logged_binaries import pop_logged_calls
 
 pytestmark = pytest.mark.long
 
@@ -38,38 +39,38 @@ Kinds = dict[str, dict[str, str]]
 """The kind of each object, by add-on and title."""
 
 
-def reference_render(definition: dict[str, Any], programs: Mapping[str, Path]) -> str:
+def reference_render(definition: dict[str, Any], binaries: Mapping[str, Path]) -> str:
     """Render an add-on without the collection."""
     directory = EXAMPLE / definition["git"]["path"] if "git" in definition else CHART
     if (directory / "Chart.yaml").exists():
         files = [*(EXAMPLE / file for file in definition.get("git", {}).get("valuesFiles", [])), "-"]
         served = ["policy/v1/PodDisruptionBudget", "databases.example.com/v1/PostgresCluster"]
-        command = [programs["helm"], "template", definition["name"], directory, "--include-crds"]
+        command = [binaries["helm"], "template", definition["name"], directory, "--include-crds"]
         command += [f"--namespace={definition['namespace']}", *(f"--values={file}" for file in files)]
         command += [f"--api-versions={name}" for name in served]
     elif (directory / "kustomization.yaml").exists():
-        command = [programs["kustomize"], "build", directory]
+        command = [binaries["kustomize"], "build", directory]
     else:
         return "\n---\n".join(file.read_text() for file in sorted(directory.rglob("*.*")))
     values = yaml.safe_dump(definition.get("values", {}))
     return subprocess.run(command, input=values, capture_output=True, text=True, check=True).stdout
 
 
-def reference_objects(addon: str, programs: Mapping[str, Path]) -> Iterator[tuple[str, str]]:
+def reference_objects(addon: str, binaries: Mapping[str, Path]) -> Iterator[tuple[str, str]]:
     """Yield the title and kind of an add-on's namespace and objects, without hooks."""
     definition = yaml.safe_load((EXAMPLE / "addons" / f"{addon}.yaml").read_text())
     namespace = definition["namespace"]
     yield f"Namespace {namespace}", "Namespace"
-    for manifest in yaml.load_all(reference_render(definition, programs), yaml.CSafeLoader):
+    for manifest in yaml.load_all(reference_render(definition, binaries), yaml.CSafeLoader):
         if manifest and "helm.sh/hook" not in manifest["metadata"].get("annotations", {}):
             kind, metadata = manifest["kind"], manifest["metadata"]
-            place = "" if kind in CLUSTER_KINDS else f"{metadata.get('namespace', namespace)}/"
-            yield f"{kind} {place}{metadata['name']}", kind
+            prefix = "" if kind in CLUSTER_KINDS else f"{metadata.get('namespace', namespace)}/"
+            yield f"{kind} {prefix}{metadata['name']}", kind
 
 
 @pytest.fixture(scope="module")
-def expected(programs: Mapping[str, Path]) -> Kinds:
-    return {addon: dict(reference_objects(addon, programs)) for addon in ADDONS}
+def expected(binary_paths: Mapping[str, Path]) -> Kinds:
+    return {addon: dict(reference_objects(addon, binary_paths)) for addon in ADDONS}
 
 
 @pytest.fixture(scope="module")
@@ -81,14 +82,14 @@ def example(new_engine: Callable[[], Engine]) -> Engine:
 
 
 @pytest.fixture(scope="module")
-def preview(example: Engine, programs: Mapping[str, Path]) -> Run:
-    """The first preview. The chart repository stops afterwards, so later runs must use the cache."""
-    with ChartRepository(example.directory / "charts", programs["helm"]) as charts:
-        charts.helm("package", str(CHART), "--destination", str(charts.folder))
+def preview(example: Engine, binary_paths: Mapping[str, Path]) -> Run:
+    """Run the first preview. The chart repository stops afterwards, so later runs must use the cache."""
+    with ChartRepository(example.directory / "charts", binary_paths["helm"]) as charts:
+        charts.helm("package", str(CHART), "--destination", str(charts.directory))
         charts.index()
         definition = (EXAMPLE / "addons" / "certificates.yaml").read_text()
         example.repository.write("addons/certificates.yaml", definition.replace("http://127.0.0.1:8879", charts.url))
-        return example.preview().succeeded()
+        return example.preview().assert_succeeded()
 
 
 @dataclass(frozen=True)
@@ -102,9 +103,9 @@ class Syncs:
 
 @pytest.fixture(scope="module")
 def syncs(example: Engine, preview: Run, kube: Kube) -> Syncs:
-    first = example.sync().succeeded()
+    first = example.sync().assert_succeeded()
     kube.patch("radd", MANUAL, {"spec": {"syncRequest": 1}})
-    approved = example.sync().synced(*ADDONS)
+    approved = example.sync().assert_synced(*ADDONS)
     return Syncs(first, approved, [*kube.list("deployment", f"rendimiento.ai/addon in ({','.join(ADDONS)})")])
 
 
@@ -126,7 +127,7 @@ def test_example_preview_shows_every_object_and_writes_nothing(preview: Run, exp
     assert not preview.requests.writes
 
 
-def test_example_sync_does_what_the_preview_counted(preview: Run, syncs: Syncs) -> None:
+def test_example_sync_counts_match_the_preview(preview: Run, syncs: Syncs) -> None:
     for addon in ADDONS:
         sync = syncs.approved if addon == MANUAL else syncs.first
         assert sync.counts(addon) == preview.counts(addon)
@@ -137,6 +138,7 @@ def test_example_addon_with_manual_sync_waits_for_approval(syncs: Syncs, expecte
     names = {title.replace("/", " ").split()[-1] for title in expected[MANUAL]}
 
     assert syncs.first.phases == dict.fromkeys(ADDONS, "Synced") | {MANUAL: "OutOfSync"}
+    assert syncs.first.reason(MANUAL) == Code.APPROVAL_REQUIRED
     assert syncs.first.counts(MANUAL) == {}
     assert not names & {request.name for request in syncs.first.requests.writes.on_objects}
 
@@ -157,16 +159,16 @@ def test_example_inventories_list_every_object(expected: Kinds, kube: Kube) -> N
     for addon in ADDONS:
         assert kube.inventory(addon) == dict.fromkeys(expected[addon], "applied")
         for entry in kube.addon(addon)["status"]["objects"]:
-            assert all(entry[field] for field in ("uid", "resourceVersion", "own", "body")), entry
+            assert all(entry[field] for field in ("uid", "resourceVersion", "ownershipHash", "desiredHash")), entry
 
 
 @pytest.mark.usefixtures("syncs")
 def test_second_example_sync_renders_and_writes_nothing(example: Engine) -> None:
-    take_calls(example.directory)
+    pop_logged_calls(example.directory)
 
-    run = example.sync().synced()
+    run = example.sync().assert_synced()
 
-    assert take_calls(example.directory) == []
+    assert pop_logged_calls(example.directory) == []
     assert run.changed == 0
     assert not run.requests.writes
     assert {column for addon in ADDONS for column in run.counts(addon)} == {"unchanged"}

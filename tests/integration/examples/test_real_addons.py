@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from local_cluster import Cluster
 from tests.support.ansible_driver import ROOT
 from tests.support.clusters import bootstrap, running_cluster
@@ -32,10 +33,10 @@ pytestmark = [
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory, _no_secret_leaks: None) -> Iterator[Cluster]:
-    """A separate cluster, because the webhooks and the unavailable APIService would break other test files."""
-    with running_cluster(tmp_path_factory.mktemp("real-addons")) as own:
-        bootstrap(own)
-        yield own
+    """Start a separate cluster, because the webhooks and the unavailable APIService would break other test files."""
+    with running_cluster(tmp_path_factory.mktemp("real-addons")) as separate:
+        bootstrap(separate)
+        yield separate
 
 
 def add_manifests(engine: Engine, name: str, **fields: object) -> None:
@@ -47,13 +48,13 @@ def test_real_addons_become_ready_and_stay_unchanged(engine: Engine, kube: Kube)
     for name, namespace in NAMESPACES.items():
         add_manifests(engine, name, namespace=namespace, createNamespace=True)
 
-    first = engine.sync().synced(*NAMESPACES)
+    first = engine.sync().assert_synced(*NAMESPACES)
 
     for name in NAMESPACES:
         assert first.counts(name).keys() == {"created"}
         assert conditions(kube.addon(name)) == {"Synced": "True", "Healthy": "True", "Ready": "True"}
 
-    second = engine.sync().synced(*NAMESPACES)
+    second = engine.sync().assert_synced(*NAMESPACES)
 
     for name in NAMESPACES:
         assert second.counts(name) == {"unchanged": first.counts(name)["created"]}
@@ -75,11 +76,13 @@ def test_unavailable_api_service_fails_every_sync_and_blocks_only_dependents(eng
     second = engine.sync()
 
     for run in (first, second):
-        assert run.failed().phases[addon] == "Error"
-        assert "APIService v1beta1.metrics.k8s.io" in run.why(addon)
+        assert run.assert_failed().phases[addon] == "Error"
+        assert run.reason(addon) == Code.NOT_READY
+        assert "APIService v1beta1.metrics.k8s.io" in run.message(addon)
         assert run.phases["independent"] == "Synced"
-        assert addon in run.why("dependent")
-    assert "not ready after 2 s: APIService v1beta1.metrics.k8s.io" in second.why(addon)
+        assert run.reason("dependent") == Code.DEPENDENCY_FAILED
+        assert addon in run.message("dependent")
+    assert "not ready after 2s: APIService v1beta1.metrics.k8s.io" in second.message(addon)
     assert second.changed == 0
     assert not second.requests.writes.on_objects
     assert kube.phase(addon) == "Error"

@@ -16,7 +16,7 @@ _NUMBERS = count()
 
 @pytest.fixture
 def app(engine: Engine, kube: Kube, request: pytest.FixtureRequest) -> Iterator[Reviewed]:
-    """An add-on that is not defined yet."""
+    """Provide an add-on that is not defined yet."""
     yield Reviewed(f"gates-{request.path.stem.rpartition('_')[2]}-{next(_NUMBERS)}", engine, kube)
     # Every run reads all Addon resources, so leaving this one would slow down later tests.
     kube.request("DELETE", "/apis/rendimiento.ai/v1alpha1/addons")
@@ -24,7 +24,7 @@ def app(engine: Engine, kube: Kube, request: pytest.FixtureRequest) -> Iterator[
 
 @pytest.fixture
 def upgrade(app: Reviewed) -> Reviewed:
-    """Version 1 is installed. Version 2 in git updates `settings`, prunes `old` and does not change `steady`."""
+    """Install version 1. Version 2 in git updates `settings`, prunes `old` and does not change `steady`."""
     app.write("1", OLD, STEADY)
     assert_synced(app.sync())
     app.write("2", STEADY)

@@ -6,6 +6,7 @@ import json
 from dataclasses import dataclass
 from typing import Any
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
 from tests.support.engine import AddonRun, Engine, Result
 from tests.support.hook_objects import hook
@@ -18,7 +19,7 @@ OLD, STEADY = config_map("old"), config_map("steady")
 
 @dataclass(frozen=True)
 class Reviewed:
-    """An add-on in a namespace of its own name. Its ConfigMap `settings` holds its version."""
+    """An add-on in a namespace with the same name. Its ConfigMap `settings` holds its version."""
 
     name: str
     engine: Engine
@@ -49,7 +50,7 @@ class Reviewed:
         return self.engine.sync(expect_plan=plan, **options)[self.name]
 
     def request(self, digest: str | None = None, *, check: bool = False) -> Result:
-        """Request a sync, by default of the preview in the Addon resource."""
+        """Approve a digest, by default that of the preview in the Addon resource."""
         result = self.engine.call(addon_request_sync, name=self.name, expect_digest=digest, check=check)
         assert not result.get("failed"), result
         return result
@@ -66,13 +67,28 @@ class Reviewed:
 
 
 def assert_synced(run: AddonRun) -> None:
-    assert run.outcome.phase == "Synced", run.outcome.message
+    assert run.result.phase == "Synced", run.result.message
 
 
-def assert_unchanged(run: AddonRun, phase: str = "Error") -> str:
-    """Assert that the run changed nothing and ended in the phase. Return its message."""
-    assert (run.outcome.phase, run.outcome.changed) == (phase, False), run.outcome.message
-    return run.outcome.message
+def assert_unchanged(run: AddonRun, phase: str, code: Code | None) -> str:
+    """Assert that the run changed nothing and ended with this phase and reason code. Return its message."""
+    assert (run.result.phase, run.result.code, run.result.changed) == (phase, code, False), run.result.message
+    return run.result.message
+
+
+def assert_idle(run: AddonRun) -> None:
+    """Assert that the add-on was up to date, so the run did not reconcile it."""
+    assert_unchanged(run, "", None)
+
+
+def assert_rejected(run: AddonRun, code: Code = Code.PLAN_CHANGED) -> str:
+    """Assert that the review gate stopped the add-on. Return the message."""
+    return assert_unchanged(run, "Error", code)
+
+
+def assert_waiting(run: AddonRun, code: Code = Code.APPROVAL_REQUIRED) -> str:
+    """Assert that the add-on is waiting for a sync request. Return the message."""
+    return assert_unchanged(run, "OutOfSync", code)
 
 
 def versioned_hook(event: str, version: str) -> Object:
@@ -80,4 +96,4 @@ def versioned_hook(event: str, version: str) -> Object:
 
 
 def hook_outcomes(run: AddonRun) -> list[str]:
-    return [f"{each.key.name} {each.outcome}" for each in run.outcome.hooks]
+    return [f"{hook_run.key.name} {hook_run.outcome}" for hook_run in run.result.hooks]

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from tests.integration.gates.reviewed import Reviewed, assert_synced, assert_unchanged, hook_outcomes, versioned_hook
+from tests.integration.gates.reviewed import Reviewed, assert_idle, assert_synced, hook_outcomes, versioned_hook
 from tests.support.objects import deployment
 
 
 @pytest.mark.long
 def test_revert_is_an_upgrade_with_the_hooks_of_the_old_version(app: Reviewed) -> None:
-    events = [f"{moment}-{action}" for moment in ("pre", "post") for action in ("install", "upgrade", "rollback")]
+    events = [f"{phase}-{action}" for phase in ("pre", "post") for action in ("install", "upgrade", "rollback")]
     for version in ("1", "2"):
         app.write(version, *(versioned_hook(event, version) for event in events))
         assert_synced(app.sync(app.review()))
@@ -29,10 +29,10 @@ def test_history_records_a_repeated_failure_once_and_then_the_revert(app: Review
     assert_synced(app.sync())
     app.write("2", deployment("web", outcome="unready"), wait=1)
     bad = repository.commit()
-    assert [app.sync().outcome.phase for _ in range(2)] == ["Error", "Error"]
+    assert [app.sync().result.phase for _ in range(2)] == ["Error", "Error"]
     repository.git("revert", "--no-edit", "HEAD")
     assert_synced(app.sync())
-    assert_unchanged(app.sync(), "")
+    assert_idle(app.sync())
 
     reverted, failed, first = app.status["history"]
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.engine import Engine
 from tests.support.kube import Kube
 from tests.support.objects import config_map
@@ -18,17 +19,17 @@ def test_paused_or_suspended_addon_is_not_changed_until_it_resumes(engine: Engin
 
     write(PAUSED, "1")
     write(SUSPENDED, "1")
-    engine.sync().synced()
+    engine.sync().assert_synced()
     kube.annotate_addon(PAUSED, **{"paused": "true", "paused-reason": "storm"})
     write(PAUSED, "2")
     write(SUSPENDED, "2", suspend=True)
     write(RUNNING, "2")
 
-    run = engine.sync().succeeded()
+    run = engine.sync().assert_succeeded()
 
     assert run.phases == {PAUSED: "Suspended", SUSPENDED: "Suspended", RUNNING: "Synced"}
-    assert "paused by annotation: storm" in run.why(PAUSED)
-    assert "suspend: true in git" in run.why(SUSPENDED)
+    assert (run.reason(PAUSED), run.reason(SUSPENDED)) == (Code.PAUSED, Code.SUSPENDED)
+    assert "storm" in run.message(PAUSED)
     assert {write.namespace or write.name for write in run.requests.on_objects.writes} == {RUNNING}
     assert (state(PAUSED), state(SUSPENDED), state(RUNNING)) == (
         ("Suspended", "1"),
@@ -41,6 +42,6 @@ def test_paused_or_suspended_addon_is_not_changed_until_it_resumes(engine: Engin
     kube.annotate_addon(PAUSED, **{"paused": None, "paused-reason": None})
     write(PAUSED, "3")
     write(SUSPENDED, "3")
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert state(PAUSED) == state(SUSPENDED) == ("Synced", "3")

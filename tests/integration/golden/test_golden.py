@@ -17,15 +17,32 @@ import pytest
 from tests.integration.uninstall.addons import instant_hook, request_uninstall
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom, custom_kind, deployment, namespace, secret, service
+from tests.support.objects import (
+    config_map,
+    custom_resource,
+    custom_resource_definition,
+    deployment,
+    namespace,
+    secret,
+    service,
+)
 
 pytestmark = pytest.mark.long
 
 GROUP = "golden.example.com"
 EVENTS = ("pre-install", "post-install", "pre-upgrade", "post-upgrade", "pre-delete", "post-delete")
-# These values depend on the cluster's hash key, on the commit or on the run.
-VOLATILE = {"commit", "server", "serverVersion", "revision", "digest", "bundleDigest", "inputs"}
-HASH = re.compile(r"\b[0-9a-f]{8,}\b")
+# These values depend on the cluster's hash key, the commit or the run. Other tests cover the wording of messages.
+VOLATILE = {
+    "commit",
+    "server",
+    "serverVersion",
+    "revision",
+    "digest",
+    "bundleDigest",
+    "inputs",
+    "message",
+    "gateMessage",
+}
 
 
 def normalize(value: Any) -> Any:
@@ -33,7 +50,7 @@ def normalize(value: Any) -> Any:
         return {key: "..." if key in VOLATILE else normalize(item) for key, item in value.items()}
     if isinstance(value, list):
         return [normalize(item) for item in value]
-    return HASH.sub("...", value) if isinstance(value, str) else value
+    return re.sub(r"<secret \w+>", "<secret ...>", value) if isinstance(value, str) else value
 
 
 def sealed(value: str, **annotations: str) -> Object:
@@ -52,7 +69,7 @@ def check(engine: Engine, tmp_path: Path) -> Callable[[str], None]:
         writes = sorted(
             f"{write.verb} {write.resource} {'/'.join(filter(None, (write.namespace, write.name, write.subresource)))}"
             for write in run.requests.writes
-            if not write.on_lock
+            if not write.is_for_lock
         )
         actual = {"plan": normalize(json.loads(plan_file.read_text())), "phases": run.phases, "writes": writes}
         golden = Path(__file__).with_name(f"{name}.json")
@@ -65,7 +82,7 @@ def check(engine: Engine, tmp_path: Path) -> Callable[[str], None]:
 
 def test_life_cycle(engine: Engine, kube: Kube, check: Callable[[str], None]) -> None:
     repository, hooks = engine.repository, [instant_hook(event, event) for event in EVENTS]
-    crd = [custom_kind(GROUP, "Widget"), custom(GROUP, "Widget", "small", size=1)]
+    crd = [custom_resource_definition(GROUP, "Widget"), custom_resource(GROUP, "Widget", "small", size=1)]
     kept = config_map("kept", annotations={"helm.sh/resource-policy": "keep"})
     repository.addon(
         "golden",
@@ -91,7 +108,7 @@ def test_life_cycle(engine: Engine, kube: Kube, check: Callable[[str], None]) ->
     repository.addon("golden", *objects, sealed("3"))
     repository.addon("golden-adopted", config_map("app"), service("app"))
     repository.addon("golden-manual", config_map("app"), manualSync=True)
-    repository.addon("golden-invalid", custom("missing.example.com", "Gadget", "small"))
+    repository.addon("golden-invalid", custom_resource("missing.example.com", "Gadget", "small"))
     check("4-blocked")
 
     repository.addon("golden", *objects, sealed("2", **{"rendimiento.ai/replace": "true"}))

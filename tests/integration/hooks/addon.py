@@ -7,19 +7,20 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.chart_repository import write_chart
 from tests.support.engine import AddonRun, Engine
-from tests.support.hook_objects import EVERY_EVENT, SUCCEEDED, deeds, hook
+from tests.support.hook_objects import ALL_EVENTS, HOOK_SUCCEEDED, hook, list_creates_and_deletes
 from tests.support.kube import Kube, Object, wait_until
 from tests.support.objects import config_map, namespace
 
-EVENTS = [*EVERY_EVENT.split(","), "pre-rollback", "test"]
-ONE_HOOK_PER_EVENT = [hook(config_map(event), event, SUCCEEDED) for event in EVENTS]
+EVENTS = [*ALL_EVENTS.split(","), "pre-rollback", "test"]
+ONE_HOOK_PER_EVENT = [hook(config_map(event), event, HOOK_SUCCEEDED) for event in EVENTS]
 
 
 @dataclass
 class Addon:
-    """An add-on in a namespace of its own name. `writes` holds the creations and deletions of the last sync."""
+    """An add-on in a namespace with the same name. `writes` holds the creations and deletions of the last sync."""
 
     name: str
     engine: Engine
@@ -46,27 +47,33 @@ class Addon:
 
     def sync(self) -> AddonRun:
         run = self.engine.sync()
-        self.writes = deeds(run.requests, self.name)
+        self.writes = list_creates_and_deletes(run.requests, self.name)
         return run[self.name]
 
     def synced_hooks(self) -> list[str]:
         """Sync, assert success, and return the names of the hooks that ran."""
-        run = self.engine.sync().synced()
-        self.writes = deeds(run.requests, self.name)
-        return [each.key.name for each in run[self.name].outcome.hooks]
+        run = self.engine.sync().assert_synced()
+        self.writes = list_creates_and_deletes(run.requests, self.name)
+        return [hook_run.key.name for hook_run in run[self.name].result.hooks]
 
-    def running_pod(self) -> str:
+    def sync_with_hook_error(self) -> str:
+        """Sync, assert that a hook fails, and return the error message."""
+        result = self.sync().result
+        assert (result.phase, result.code) == ("Error", Code.HOOK_FAILED), result.message
+        return result.message
+
+    def wait_for_running_pod(self) -> str:
         """Wait until a pod runs and return its name."""
         names: list[str] = []
 
-        def found() -> bool:
+        def has_running_pod() -> bool:
             pods = self.kube.list("pods", "test.io/outcome=hang", self.name)
             names.extend(pod["metadata"]["name"] for pod in pods if pod["status"]["phase"] == "Running")
             return bool(names)
 
-        wait_until(found, "a pod runs")
+        wait_until(has_running_pod, "a pod is running")
         return names[0]
 
     def finish_pod(self, outcome: str | None = None) -> None:
         """Let the hanging pod finish, by default successfully."""
-        self.kube.label("pod", self.running_pod(), {"test.io/outcome": outcome}, self.name)
+        self.kube.label("pod", self.wait_for_running_pod(), {"test.io/outcome": outcome}, self.name)

@@ -1,6 +1,6 @@
 """Helm and the engine create and delete the same objects in the same order on install, upgrade and uninstall.
 
-A chart lists each intended difference with the row of docs/hooks.md that explains it.
+A chart lists each intended difference with the row of docs/concepts/hooks.md that explains it.
 """
 
 from __future__ import annotations
@@ -20,23 +20,37 @@ from tests.support.ansible_driver import ROOT
 from tests.support.audit import Audit
 from tests.support.chart_repository import write_chart
 from tests.support.engine import Engine
-from tests.support.hook_objects import BEFORE, EVERY_EVENT, FAILED, SUCCEEDED, account, bare_pod, deeds, hook, work
+from tests.support.hook_objects import (
+    ALL_EVENTS,
+    BEFORE_HOOK_CREATION,
+    HOOK_FAILED,
+    HOOK_SUCCEEDED,
+    bare_pod,
+    hook,
+    hook_job,
+    list_creates_and_deletes,
+    make_service_account,
+)
 from tests.support.kube import Kube, Object, wait_until
-from tests.support.objects import config_map, custom_kind, namespace, secret, service
+from tests.support.objects import config_map, custom_resource_definition, namespace, secret, service
 
 pytestmark = pytest.mark.long
 
 ACTIONS = ("install", "upgrade", "uninstall")
-POLICIES = [chosen for count in range(4) for chosen in itertools.combinations((BEFORE, SUCCEEDED, FAILED), count)]
+POLICIES = [
+    policies
+    for count in range(4)
+    for policies in itertools.combinations((BEFORE_HOOK_CREATION, HOOK_SUCCEEDED, HOOK_FAILED), count)
+]
 APP = config_map("app-{{ .Values.version }}")
 """The only regular object. It shows when objects are applied relative to the hooks."""
 
 
 @dataclass(frozen=True)
 class Difference:
-    """The row of docs/hooks.md, and the space-separated writes of each tool. A final `!` means that it failed."""
+    """The row of docs/concepts/hooks.md, and the space-separated writes of each tool. A final `!` means failure."""
 
-    documented: str
+    docs_row: str
     helm: str
     role: str
 
@@ -54,23 +68,31 @@ def storage_class() -> Object:
     return {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": metadata, "provisioner": "none"}
 
 
-def of_each_policy(events: str) -> list[Object]:
-    return [hook(config_map(f"policy-{number}"), events, *chosen) for number, chosen in enumerate(POLICIES)]
+def hooks_for_all_policies(events: str) -> list[Object]:
+    return [hook(config_map(f"policy-{number}"), events, *policies) for number, policies in enumerate(POLICIES)]
 
 
 WEIGHTS: dict[str, int | str | None] = {
     "a": 200, "b": 5, "c": -3, "d": -10, "e": "heavy", "f": None, "g": "+1", "h": "1.5", "i": " 7",
 }  # fmt: skip
-FAILS = bare_pod("fails", "fail")
+FAILING_POD = bare_pod("fails", "fail")
 CHARTS = {
-    "weights": Chart([hook(config_map(name), "pre-install,post-upgrade", weight=one) for name, one in WEIGHTS.items()]),
+    "weights": Chart(
+        [hook(config_map(name), "pre-install,post-upgrade", weight=weight) for name, weight in WEIGHTS.items()]
+    ),
     "names": Chart(
-        [hook(one, "post-install") for one in (account("z"), service("a10"), secret("a9"), config_map("a"))]
+        [
+            hook(manifest, "post-install")
+            for manifest in (make_service_account("z"), service("a10"), secret("a9"), config_map("a"))
+        ]
     ),
     "kinds": Chart(
-        [hook(one("same"), "pre-install", SUCCEEDED) for one in (work, service, config_map, secret, account)]
+        [
+            hook(build("same"), "pre-install", HOOK_SUCCEEDED)
+            for build in (hook_job, service, config_map, secret, make_service_account)
+        ]
     ),
-    "every-event": Chart([hook(config_map("h"), EVERY_EVENT)], cases=("trap-29",)),
+    "every-event": Chart([hook(config_map("h"), ALL_EVENTS)], cases=("trap-29",)),
     "spelling": Chart(
         [
             hook(config_map("loud"), " Pre-Install , POST-upgrade,test", " Hook-Succeeded "),
@@ -81,52 +103,70 @@ CHARTS = {
     "unused-events": Chart(
         [hook(config_map(event), event) for event in ("pre-rollback", "post-rollback", "test")], cases=("trap-31",)
     ),
-    "one-name-twice": Chart([hook(account("h"), "pre-install"), hook(account("h"), "pre-delete", BEFORE, SUCCEEDED)]),
-    "policies": Chart(of_each_policy("pre-install,post-upgrade,pre-delete")),
+    "one-name-twice": Chart(
+        [
+            hook(make_service_account("h"), "pre-install"),
+            hook(make_service_account("h"), "pre-delete", BEFORE_HOOK_CREATION, HOOK_SUCCEEDED),
+        ]
+    ),
+    "policies": Chart(hooks_for_all_policies("pre-install,post-upgrade,pre-delete")),
     "policies-before-a-failure": Chart(
-        [*of_each_policy("pre-install,pre-delete"), hook(FAILS, "pre-delete", weight=1)]
+        [*hooks_for_all_policies("pre-install,pre-delete"), hook(FAILING_POD, "pre-delete", weight=1)]
     ),
     **{
-        f"failure-with-policy-{number}": Chart([hook(FAILS, "post-upgrade", *chosen)])
-        for number, chosen in enumerate(POLICIES)
+        f"failure-with-policy-{number}": Chart([hook(FAILING_POD, "post-upgrade", *policies)])
+        for number, policies in enumerate(POLICIES)
     },
     "failing-job": Chart(
-        [hook(one, "post-upgrade", SUCCEEDED, FAILED) for one in (work("h1"), work("h2", "fail"), work("h3"))],
+        [
+            hook(manifest, "post-upgrade", HOOK_SUCCEEDED, HOOK_FAILED)
+            for manifest in (hook_job("h1"), hook_job("h2", "fail"), hook_job("h3"))
+        ],
         cases=("B48",),
     ),
-    "delete-events": Chart([hook(work("bye"), "pre-delete"), hook(work("after"), "post-delete")], cases=("B49",)),
+    "delete-events": Chart(
+        [hook(hook_job("bye"), "pre-delete"), hook(hook_job("after"), "post-delete")], cases=("B49",)
+    ),
     "service-account": Chart(
-        [hook(one, "pre-install", SUCCEEDED) for one in (account("a"), work("b", pod={"serviceAccountName": "a"}))],
+        [
+            hook(manifest, "pre-install", HOOK_SUCCEEDED)
+            for manifest in (make_service_account("a"), hook_job("b", pod={"serviceAccountName": "a"}))
+        ],
         cases=("trap-28",),
     ),
-    "default-policy": Chart([hook(work("h"), "post-install,post-upgrade", weight=200)], cases=("trap-32",)),
-    "ttl-0": Chart([hook(work("h", ttlSecondsAfterFinished=0), "post-install")]),
+    "default-policy": Chart([hook(hook_job("h"), "post-install,post-upgrade", weight=200)], cases=("trap-32",)),
+    "ttl-0": Chart([hook(hook_job("h", ttlSecondsAfterFinished=0), "post-install")]),
     "pod": Chart([hook(bare_pod("h"), "pre-install,pre-upgrade")]),
     "crd": Chart(
-        [hook(custom_kind("{{ .Release.Namespace }}.example", "Cog"), "pre-install,pre-upgrade", BEFORE, SUCCEEDED)]
+        [
+            hook(
+                custom_resource_definition("{{ .Release.Namespace }}.example", "Cog"),
+                "pre-install,pre-upgrade",
+                BEFORE_HOOK_CREATION,
+                HOOK_SUCCEEDED,
+            )
+        ]
     ),
     "subchart": Chart(
-        [hook(config_map("b"), EVERY_EVENT, SUCCEEDED), hook(config_map("d"), "pre-install", weight=-1)],
+        [hook(config_map("b"), ALL_EVENTS, HOOK_SUCCEEDED), hook(config_map("d"), "pre-install", weight=-1)],
         subchart=[hook(config_map("a"), "pre-install"), hook(config_map("c"), "pre-install,post-delete")],
     ),
     "protected": Chart(
-        [hook(storage_class(), "post-install", SUCCEEDED)],
+        [hook(storage_class(), "post-install", HOOK_SUCCEEDED)],
         differences={
             "install": Difference(
-                "A hook of a protected kind",
+                "A hook has a protected kind",
                 helm="+configmaps/app-1 +storageclasses/fast.*.example -storageclasses/fast.*.example",
                 role="+configmaps/app-1 +storageclasses/fast.*.example",
             )
         },
     ),
     "leftover": Chart(
-        [hook(work("h"), "post-install,post-delete", FAILED)],
-        differences={
-            "uninstall": Difference("A Job that succeeded earlier is in the way", helm="-configmaps/app-2", role="!")
-        },
+        [hook(hook_job("h"), "post-install,post-delete", HOOK_FAILED)],
+        differences={"uninstall": Difference("A successful Job still exists", helm="-configmaps/app-2", role="!")},
     ),
     "failed-install": Chart(
-        [hook(FAILS, "post-install", SUCCEEDED)],
+        [hook(FAILING_POD, "post-install", HOOK_SUCCEEDED)],
         differences={
             "upgrade": Difference(
                 "An install hook failed",
@@ -136,8 +176,10 @@ CHARTS = {
         },
     ),
     "failed-pre-upgrade": Chart(
-        [hook(work("h", "fail"), "pre-upgrade")],
-        differences={"uninstall": Difference("Uninstall after a failed upgrade", helm="", role="-configmaps/app-1")},
+        [hook(hook_job("h", "fail"), "pre-upgrade")],
+        differences={
+            "uninstall": Difference("An uninstall follows a failed upgrade", helm="", role="-configmaps/app-1")
+        },
     ),
 }
 
@@ -156,7 +198,7 @@ def run_helm(cluster: Cluster, chart: Path, action: str, version: int) -> bool:
     # Helm may miss the end of a Job with a TTL of zero, and then waits for its timeout.
     timeout = "10s" if chart.name == "ttl-0" else "60s"
     command = [
-        str(cluster.programs["helm"]),
+        str(cluster.binaries["helm"]),
         action,
         "release",
         f"--namespace=helm-{chart.name}",
@@ -190,12 +232,12 @@ def test_hooks_are_created_and_deleted_in_the_same_order_as_by_helm(
             run = engine.sync()
         requests = audit.since(mark)
         helm_failed = not helm_succeeded.result() and name != "ttl-0"
-        by_helm = " ".join(deeds(requests, release) + ["!"] * helm_failed)
-        by_engine = " ".join(deeds(requests, addon) + ["!"] * (run.phases[addon] == "Error"))
+        by_helm = " ".join(list_creates_and_deletes(requests, release) + ["!"] * helm_failed)
+        by_engine = " ".join(list_creates_and_deletes(requests, addon) + ["!"] * (run.phases[addon] == "Error"))
 
         if difference := chart.differences.get(action):
             assert (by_helm, by_engine) == (difference.helm, difference.role), action
-            assert f"| {difference.documented}" in (ROOT / "docs" / "hooks.md").read_text()
+            assert f"| {difference.docs_row}" in (ROOT / "docs/concepts/hooks.md").read_text()
         else:
             assert by_helm.strip("!"), f"helm {action} did nothing"
             assert by_engine == by_helm, action

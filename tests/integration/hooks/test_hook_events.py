@@ -6,9 +6,16 @@ import pytest
 
 from tests.integration.hooks.addon import EVENTS, ONE_HOOK_PER_EVENT, Addon
 from tests.support.engine import stop_after_apply
-from tests.support.hook_objects import SUCCEEDED, account, at_work, bare_pod, hook, work
+from tests.support.hook_objects import (
+    HOOK_SUCCEEDED,
+    bare_pod,
+    call_during_next_hook,
+    hook,
+    hook_job,
+    make_service_account,
+)
 from tests.support.kube import wait_until
-from tests.support.objects import config_map, custom, custom_kind, namespace, secret
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, namespace, secret
 
 
 @pytest.mark.smoke
@@ -35,7 +42,7 @@ def test_changing_only_a_hook_is_an_upgrade_that_needs_a_sync_request(addon: Add
     addon.synced_hooks()
 
     addon.write(*ONE_HOOK_PER_EVENT, manualSync=True)
-    assert (addon.sync().outcome.phase, addon.writes) == ("OutOfSync", [])
+    assert (addon.sync().result.phase, addon.writes) == ("OutOfSync", [])
 
     addon.kube.patch("radd", addon.name, {"spec": {"syncRequest": 1}})
     assert addon.synced_hooks() == ["pre-upgrade", "post-upgrade"]
@@ -44,7 +51,7 @@ def test_changing_only_a_hook_is_an_upgrade_that_needs_a_sync_request(addon: Add
 def test_interrupted_adoption_runs_no_hooks(addon: Addon) -> None:
     addon.create_live(config_map("app", data={"version": "1"}))
     addon.write(*ONE_HOOK_PER_EVENT, adopt=True)
-    assert not addon.engine.sync(on_step=stop_after_apply)[addon.name].outcome.hooks
+    assert not addon.engine.sync(on_step=stop_after_apply)[addon.name].result.hooks
     assert addon.synced_hooks() == []
 
     addon.write(*ONE_HOOK_PER_EVENT, adopt=True, version=2)
@@ -73,10 +80,10 @@ def test_chart_that_renders_differently_once_installed_runs_no_upgrade_hooks(add
 @pytest.mark.long
 def test_installing_the_crd_of_a_hook_is_not_an_upgrade(addon: Addon) -> None:
     group = f"{addon.name}.example.com"
-    addon.write(*ONE_HOOK_PER_EVENT, hook(custom(group, "Gear", "bye"), "pre-delete"))
+    addon.write(*ONE_HOOK_PER_EVENT, hook(custom_resource(group, "Gear", "bye"), "pre-delete"))
     addon.synced_hooks()
 
-    addon.kube.create(custom_kind(group, "Gear"))
+    addon.kube.create(custom_resource_definition(group, "Gear"))
     wait_until(lambda: addon.kube.serves(f"gears.{group}"), "the CRD is served")
 
     assert addon.synced_hooks() == []
@@ -93,7 +100,8 @@ def test_runs_hooks_of_a_kustomization(addon: Addon) -> None:
 def test_skipped_hooks_cause_a_warning_and_do_not_run_later(addon: Addon) -> None:
     addon.write(*ONE_HOOK_PER_EVENT, skipHooks=True)
     [warning] = addon.sync().plan.hooks.warnings
-    assert f"skipHooks leaves out ConfigMap {addon.name}/pre-install" in warning
+    assert "skipHooks" in warning
+    assert f"ConfigMap {addon.name}/pre-install" in warning
     assert addon.writes == ["+configmaps/app"]
 
     addon.write(*ONE_HOOK_PER_EVENT)
@@ -105,8 +113,8 @@ def test_skipped_hooks_cause_a_warning_and_do_not_run_later(addon: Addon) -> Non
 def test_hooks_run_by_numeric_weight_with_service_account_before_job(addon: Addon) -> None:
     addon.write(
         hook(config_map("late"), "pre-install", weight=5),
-        hook(work("j", pod={"serviceAccountName": "sa"}), "pre-install", weight=-3),
-        hook(account("sa"), "pre-install", weight=-3),
+        hook(hook_job("j", pod={"serviceAccountName": "sa"}), "pre-install", weight=-3),
+        hook(make_service_account("sa"), "pre-install", weight=-3),
         hook(config_map("first"), "pre-install", weight=-10),
     )
 
@@ -117,10 +125,10 @@ def test_hooks_run_by_numeric_weight_with_service_account_before_job(addon: Addo
 def test_hooks_can_create_the_namespace_and_crd_of_later_objects(addon: Addon) -> None:
     group = f"{addon.name}.example.com"
     addon.write(
-        hook(namespace(addon.name), "pre-install", SUCCEEDED, weight=-1),
-        hook(custom_kind(group, "Gear"), "pre-install", SUCCEEDED),
-        hook(custom(group, "Gear", "first", size=1), "pre-install", weight=1),
-        custom(group, "Gear", "second", size=2),
+        hook(namespace(addon.name), "pre-install", HOOK_SUCCEEDED, weight=-1),
+        hook(custom_resource_definition(group, "Gear"), "pre-install", HOOK_SUCCEEDED),
+        hook(custom_resource(group, "Gear", "first", size=1), "pre-install", weight=1),
+        custom_resource(group, "Gear", "second", size=2),
         createNamespace=False,
     )
 
@@ -143,7 +151,7 @@ def test_plans_again_after_pre_hook_and_keeps_objects_that_it_created(
     addon.synced_hooks()
     changed = config_map("fixed", data={"key": "other"}) | {"immutable": True}
     addon.write(changed, hook(bare_pod("migrate"), "pre-upgrade"), version=2)
-    at_work(monkeypatch, migrate)
+    call_during_next_hook(monkeypatch, migrate)
 
     assert addon.synced_hooks() == ["migrate"]
     assert addon.writes[-1] == "+configmaps/fixed"

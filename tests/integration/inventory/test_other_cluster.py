@@ -6,6 +6,7 @@ import base64
 import gzip
 import json
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.prune.deletion import uid
 from tests.support.engine import Engine
 from tests.support.kube import Kube
@@ -21,8 +22,9 @@ def set_cluster(kube: Kube, addon: str, cluster: str | None) -> None:
 def assert_stopped(engine: Engine, name: str) -> None:
     for run in (engine.preview(), engine.sync()):
         assert run.phases == {name: "Error"}
-        assert f"about another cluster (uid of namespace kube-system: {OTHER_CLUSTER}, here " in run.why(name)
-        assert f"kubectl patch radd {name} --subresource status" in run.why(name)
+        assert run.reason(name) == Code.CLUSTER_MISMATCH
+        assert OTHER_CLUSTER in run.message(name)
+        assert f"kubectl patch radd {name} --subresource status" in run.message(name)
         assert run[name].first_plan is None
         assert not run.requests.writes.on_objects
 
@@ -30,7 +32,7 @@ def assert_stopped(engine: Engine, name: str) -> None:
 def test_addon_resource_from_another_cluster_stops_addon_until_confirmed(engine: Engine, kube: Kube) -> None:
     name, this_cluster = "inventory-restored", uid(kube, "namespace", "kube-system")
     engine.repository.addon(name, config_map("stays"), config_map("old"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     assert kube.addon(name)["status"]["cluster"] == this_cluster
     set_cluster(kube, name, OTHER_CLUSTER)
 
@@ -42,7 +44,7 @@ def test_addon_resource_from_another_cluster_stops_addon_until_confirmed(engine:
     assert_stopped(engine, name)
 
     set_cluster(kube, name, None)
-    assert engine.sync().synced()[name].pruned == [f"ConfigMap {name}/old"]
+    assert engine.sync().assert_synced()[name].pruned == [f"ConfigMap {name}/old"]
     assert kube.addon(name)["status"]["cluster"] == this_cluster
 
 
@@ -51,8 +53,8 @@ def test_tombstone_from_another_cluster_stops_addon(engine: Engine, kube: Kube) 
     entry = {"version": "v1", "kind": "ConfigMap", "namespace": name, "name": "old", "uid": "1", "state": "applied"}
     status = {"cluster": OTHER_CLUSTER, "phase": "Synced", "objects": [entry]}
     data = {"status": base64.b64encode(gzip.compress(json.dumps(status).encode())).decode()}
-    place = {"name": f"addon-{name}-tombstone", "namespace": "rendimiento-system"}
-    kube.create({"apiVersion": "v1", "kind": "Secret", "metadata": place, "data": data})
+    metadata = {"name": f"addon-{name}-tombstone", "namespace": "rendimiento-system"}
+    kube.create({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
     engine.repository.addon(name, config_map("stays"))
 
     assert_stopped(engine, name)
@@ -62,16 +64,16 @@ def test_directory_of_another_cluster_is_rejected_until_confirmed(engine: Engine
     """One repository serves several clusters, and the user combines the path of one with the kubeconfig of another."""
     name, repository = "inventory-directories", engine.repository
     repository.addon(name, config_map("here"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     definition = {"name": name, "namespace": name, "createNamespace": True, "git": {"path": "there"}, "prune": True}
     repository.write(f"addons/inventory-other-cluster/{name}.yaml", [definition])
     repository.write("there/objects.yaml", [config_map("there")])
     other = engine.using(path="addons/inventory-other-cluster")
 
     for run in (other.preview(), other.sync()):
-        assert f"has from other files: {repository.file_of(name)}" in run.error
+        assert f"from files in another directory: {repository.definition_path(name)}" in run.error
         assert not run.requests.writes
 
     kube.annotate_addon(name, source=None)
 
-    assert other.sync().synced()[name].pruned == [f"ConfigMap {name}/here"]
+    assert other.sync().assert_synced()[name].pruned == [f"ConfigMap {name}/here"]

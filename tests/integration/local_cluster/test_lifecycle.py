@@ -1,4 +1,4 @@
-"""The local cluster starts, restarts and stops without leaving processes, also after crashes and port conflicts."""
+"""Tests for starting and stopping the local cluster, including crashes and port conflicts."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from local_cluster import Cluster, ports
+from local_cluster.directory import ClusterDirectory
 from local_cluster.errors import StartError
-from local_cluster.folder import ClusterFolder
 from tests.support.ansible_driver import ROOT
 from tests.support.clusters import connect
 from tests.support.hook_objects import bare_pod
@@ -24,10 +24,10 @@ from tests.support.objects import config_map
 
 
 @pytest.fixture
-def folder(tmp_path: Path) -> Iterator[ClusterFolder]:
-    yield ClusterFolder(tmp_path / "cluster")
+def directory(tmp_path: Path) -> Iterator[ClusterDirectory]:
+    yield ClusterDirectory(tmp_path / "cluster")
     Cluster(tmp_path / "cluster").down()
-    assert processes_of(tmp_path / "cluster") == []
+    assert find_processes(tmp_path / "cluster") == []
 
 
 def start(action: str, directory: Path, **environment: str) -> subprocess.Popen[str]:
@@ -44,7 +44,7 @@ def run(action: str, directory: Path, **environment: str) -> tuple[int, str]:
     return process.returncode, output
 
 
-def processes_of(directory: Path) -> list[bytes]:
+def find_processes(directory: Path) -> list[bytes]:
     """Return the command lines on this machine that mention the directory."""
     lines = []
     for process in Path("/proc").glob("[0-9]*"):
@@ -54,7 +54,7 @@ def processes_of(directory: Path) -> list[bytes]:
 
 
 def assert_runs_pods(cluster: Cluster) -> None:
-    """Reading a pod's log needs etcd, the API server and the kubelet simulator to find each other."""
+    """Read a pod log, which requires working connections between etcd, the API server and the kubelet simulator."""
     kube = connect(cluster)
     kube.create(bare_pod("probe", "hang"))
     wait_until(lambda: conditions(kube.get("pod", "probe")).get("Ready") == "True", "the pod is ready")
@@ -62,80 +62,82 @@ def assert_runs_pods(cluster: Cluster) -> None:
 
 
 @pytest.mark.long
-def test_up_completes_a_killed_start_and_keeps_data_after_a_crash(folder: ClusterFolder) -> None:
-    with start("up", folder.path) as killed:
-        wait_until((folder.processes / "kubelet.pid").exists, "the last component starts")
+def test_up_completes_a_killed_start_and_keeps_data_after_a_crash(directory: ClusterDirectory) -> None:
+    with start("up", directory.path) as killed:
+        wait_until((directory.processes / "kubelet.pid").exists, "the last component starts")
         killed.kill()
-    assert run("up", folder.path)[0] == 0
-    assert run("status", folder.path)[0] == 0
-    cluster, kubeconfig = Cluster(folder.path), folder.admin_kubeconfig.read_text()
+    assert run("up", directory.path)[0] == 0
+    assert run("status", directory.path)[0] == 0
+    cluster, kubeconfig = Cluster(directory.path), directory.admin_kubeconfig.read_text()
     assert not cluster.up()
     connect(cluster).create(config_map("kept"))
 
-    for record in folder.processes.glob("*.pid"):
-        os.kill(int(record.read_text()), signal.SIGKILL)
-    wait_until(lambda: not processes_of(folder.path), "all components are gone")
-    assert run("status", folder.path)[0] == 1
+    for pid_file in directory.processes.glob("*.pid"):
+        os.kill(int(pid_file.read_text()), signal.SIGKILL)
+    wait_until(lambda: not find_processes(directory.path), "all components are gone")
+    assert run("status", directory.path)[0] == 1
     assert cluster.up()
 
-    assert folder.admin_kubeconfig.read_text() == kubeconfig
+    assert directory.admin_kubeconfig.read_text() == kubeconfig
     assert connect(cluster).find("configmap", "kept")
     assert_runs_pods(cluster)
-    assert run("down", folder.path)[0] == 0
-    assert processes_of(folder.path) == []
+    assert run("down", directory.path)[0] == 0
+    assert find_processes(directory.path) == []
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("server", ["etcd", "api_server", "kubelet"])
-def test_start_moves_to_other_ports_when_one_is_taken(folder: ClusterFolder, server: str) -> None:
+def test_start_moves_to_other_ports_when_one_is_taken(directory: ClusterDirectory, server: str) -> None:
     taken: list[int] = []
 
     def take_the_chosen_port(_line: str) -> None:
-        if not taken and (chosen := ports.recorded(folder.ports)):
+        if not taken and (chosen := ports.load_ports(directory.ports)):
             taken.append(getattr(chosen, server))
             sockets.enter_context(socket.create_server(("127.0.0.1", taken[0])))
 
     with ExitStack() as sockets:
-        cluster = Cluster(folder.path, take_the_chosen_port)
+        cluster = Cluster(directory.path, take_the_chosen_port)
         assert cluster.up()
-        assert getattr(ports.recorded(folder.ports), server) != taken[0]
+        assert getattr(ports.load_ports(directory.ports), server) != taken[0]
         assert_runs_pods(cluster)
 
 
 def test_ports_of_a_partly_running_cluster_are_not_reused(monkeypatch: pytest.MonkeyPatch) -> None:
-    running = ports.new()
-    # The range has enough free ports for another cluster only if it takes some of this one.
-    monkeypatch.setattr(ports, "RANGE", range(running.etcd, running.etcd + 2 * ports.PER_CLUSTER - 1))
+    running = ports.find_free_ports()
+    # In this range, a second cluster fits only if it overlaps the ports of the first.
+    monkeypatch.setattr(ports, "PORT_RANGE", range(running.etcd, running.etcd + 2 * ports.PORTS_PER_CLUSTER - 1))
     with socket.create_server(("127.0.0.1", running.etcd)), pytest.raises(StartError, match="free ports"):
-        ports.new()
+        ports.find_free_ports()
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
-def test_no_process_survives_an_interrupted_start(folder: ClusterFolder, number: signal.Signals) -> None:
-    with start("up", folder.path) as process:
-        wait_until((folder.processes / "kube-apiserver.pid").exists, "the API server starts")
-        process.send_signal(number)
-        if number == signal.SIGKILL:
-            assert run("down", folder.path)[0] == 0
+@pytest.mark.parametrize("signum", [signal.SIGTERM, signal.SIGKILL])
+def test_no_process_survives_an_interrupted_start(directory: ClusterDirectory, signum: signal.Signals) -> None:
+    with start("up", directory.path) as process:
+        wait_until((directory.processes / "kube-apiserver.pid").exists, "the API server starts")
+        process.send_signal(signum)
+        if signum == signal.SIGKILL:
+            assert run("down", directory.path)[0] == 0
         else:
             assert process.wait(60) == 130
-    assert processes_of(folder.path) == []
+    assert find_processes(directory.path) == []
 
 
-def test_failed_start_shows_the_component_log_and_stops_all_processes(folder: ClusterFolder, tmp_path: Path) -> None:
+def test_failed_start_shows_the_component_log_and_stops_all_processes(
+    directory: ClusterDirectory, tmp_path: Path
+) -> None:
     broken = tmp_path / "kube-apiserver"
     broken.write_text("#!/bin/sh\necho 'this binary is broken' >&2\nexit 3\n")
     broken.chmod(0o755)
 
-    status, output = run("up", folder.path, KUBEBUILDER_ASSETS=str(tmp_path))
+    status, output = run("up", directory.path, KUBEBUILDER_ASSETS=str(tmp_path))
 
     assert status == 1
     assert "this binary is broken" in output
-    assert processes_of(folder.path) == []
+    assert find_processes(directory.path) == []
 
 
 def test_up_rejects_a_directory_with_other_content(tmp_path: Path) -> None:
     (tmp_path / "letter.txt").touch()
     assert run("up", tmp_path)[0] == 1
-    assert [each.name for each in tmp_path.iterdir()] == ["letter.txt"]
+    assert [path.name for path in tmp_path.iterdir()] == ["letter.txt"]

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
     addon_apply,
     addon_definitions,
@@ -21,7 +22,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points im
 from local_cluster import Cluster
 from tests.support.engine import Engine, Result
 from tests.support.hook_objects import hook
-from tests.support.identities import log_in
+from tests.support.identities import create_service_account_kubeconfig
 from tests.support.kube import Kube
 from tests.support.objects import config_map, deployment
 
@@ -53,11 +54,11 @@ def test_definitions_is_changed_until_the_addon_resources_match(engine: Engine) 
 
     preview, first, second = (engine.call(addon_definitions, check=check) for check in (True, False, False))
 
-    assert [each["written"] for each in (preview, first, second)] == [["results-definitions"]] * 2 + [[]]
-    assert [each["changed"] for each in (preview, first, second)] == [True, True, False]
+    assert [result["written"] for result in (preview, first, second)] == [["results-definitions"]] * 2 + [[]]
+    assert [result["changed"] for result in (preview, first, second)] == [True, True, False]
     assert first["addons"]["results-definitions"]["phase"] == "Pending"
-    for each in (preview, first, second):
-        engine.call(addon_status, run=each["run"], state="summary")
+    for result in (preview, first, second):
+        engine.call(addon_status, run=result["run"], state="summary")
 
 
 def test_diff_is_changed_and_shows_a_diff_only_in_check_mode(engine: Engine) -> None:
@@ -76,7 +77,7 @@ def test_writing_modules_preview_their_work_need_the_lock_and_are_idempotent(eng
     name = "results-writes"
     kept = config_map("kept", annotations={"helm.sh/resource-policy": "keep"})
     engine.repository.addon(name, config_map("stale"), kept)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(name, config_map("new"), hook(config_map("prepare"), "pre-upgrade"))
     call = open_run(engine, name)
     steps: list[tuple[ModuleType, dict[str, str], str, str]] = [
@@ -87,7 +88,7 @@ def test_writing_modules_preview_their_work_need_the_lock_and_are_idempotent(eng
 
     previews = [call(module, check=True, diff=True, **options) for module, options, _, _ in steps]
     for module, options, _, _ in steps:
-        assert "its lock was not taken" in call(module, **options)["msg"]
+        assert call(module, **options)["reason"] == Code.LOCKED
     call(addon_status, state="begin")
     call(addon_diff)
 
@@ -98,26 +99,29 @@ def test_writing_modules_preview_their_work_need_the_lock_and_are_idempotent(eng
         assert result["diff"] == preview["diff"] != []
         assert not call(module, **options)["changed"]
         call(addon_diff)
-    assert [each["object"] for each in previews[-1]["kept"]] == [f"ConfigMap {name}/kept"]
+    assert [(entry["object"], entry["reason"]) for entry in previews[-1]["kept"]] == [
+        (f"ConfigMap {name}/kept", Code.KEEP_POLICY)
+    ]
     close_run(call)
 
 
 def test_status_records_an_error_and_summary_removes_the_run(engine: Engine, kube: Kube) -> None:
     engine.repository.addon("results-status", config_map("settings"))
     call = open_run(engine, "results-status")
-    frame = [{"state": "begin"}, {"state": "end", "phase": "Error", "message": "on purpose"}, {"state": "release"}]
+    steps = [{"state": "begin"}, {"state": "end", "phase": "Error", "message": "on purpose"}, {"state": "release"}]
 
-    assert not any(call(addon_status, check=True, **options)["changed"] for options in frame)
-    assert call(addon_status, check=True, state="drop")["changed"]
+    assert not any(call(addon_status, check=True, **options)["changed"] for options in steps)
+    assert call(addon_status, check=True, state="remove")["changed"]
     assert "status" not in kube.addon("results-status")
-    for options in frame:
+    for options in steps:
         call(addon_status, **options)
 
     assert kube.phase("results-status") == "Error"
-    assert call(addon_status, state="summary", keep_run=True)["failed"]
-    assert call(addon_status, state="summary", fail_on=["Blocked"])["addons"]["results-status"]["why"] == "on purpose"
+    assert call(addon_status, state="summary", keep_run=True)["reason"] == Code.RUN_FAILED
+    summary = call(addon_status, state="summary", fail_on=["Blocked"])
+    assert summary["addons"]["results-status"]["message"] == "on purpose"
     for module, options in [(addon_render, {}), (addon_apply, {}), (addon_status, {"state": "begin"})]:
-        assert "all steps of a run must run on one host" in call(module, **options)["msg"]
+        assert call(module, **options)["reason"] == Code.RUN_DIRECTORY_ERROR
 
 
 @pytest.mark.case("B70")
@@ -129,7 +133,7 @@ def test_failed_modules_return_every_documented_value_as_unknown(
     engine.repository.write(f"{name}/Chart.yaml", "{apiVersion: v2, name: chart, version: 0.1.0}")
     engine.repository.define(name)
     call = open_run(engine.using(helm="/nowhere/helm"), name)
-    without_permissions = log_in(cluster, kube, "default", name, tmp_path)
+    without_permissions = create_service_account_kubeconfig(cluster, kube, "default", name, tmp_path)
 
     results: list[tuple[Any, Result]] = [
         *((module, call(module, check=check)) for module in (addon_render, addon_diff, addon_apply, addon_prune)),
@@ -138,6 +142,7 @@ def test_failed_modules_return_every_documented_value_as_unknown(
 
     for module, result in results:
         assert result["failed"] and result["msg"]
+        assert Code(result["reason"]) is not Code.UNEXPECTED_ERROR, result
         assert {value: result[value] or None for value in module.RETURNS} == dict.fromkeys(module.RETURNS)
     close_run(call)
 
@@ -146,19 +151,19 @@ def test_failed_modules_return_every_documented_value_as_unknown(
 def test_preview_distinguishes_no_change_pending_change_and_error(engine: Engine) -> None:
     name, diff = "results-outcomes", "ConfigMap results-outcomes/settings (update, verified)"
     engine.repository.addon(name, config_map("settings"))
-    engine.sync().synced()
-    unchanged = engine.preview(only="").succeeded()
+    engine.sync().assert_synced()
+    unchanged = engine.preview(only="").assert_succeeded()
     assert (unchanged.changed, unchanged.addons[name]["pending"]) == (0, False)
 
     settings = config_map("settings", data={"key": "other"})
     engine.repository.addon(name, settings)
-    changed = engine.preview().succeeded().synced()
+    changed = engine.preview().assert_succeeded().assert_synced()
     assert changed.changed and changed.addons[name]["pending"]
     assert diff in changed.output
-    engine.preview(fail_on=["Error", "changes"]).failed().synced()
+    engine.preview(fail_on=["Error", "changes"]).assert_failed().assert_synced()
 
     engine.repository.addon(name, settings, {**deployment("invalid"), "spec": {"replicas": 1}})
-    failing = engine.preview().failed()
-    assert failing.phases == {name: "Error"}
-    assert f"Deployment {name}/invalid" in failing.why(name)
+    failing = engine.preview().assert_failed()
+    assert (failing.phases, failing.reason(name)) == ({name: "Error"}, Code.PREFLIGHT_FAILED)
+    assert f"Deployment {name}/invalid" in failing.message(name)
     assert diff in failing.output

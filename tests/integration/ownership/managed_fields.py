@@ -6,12 +6,12 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.common.names im
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
 
-OURS = ("rendimiento-addons", "Apply")
+OWN_ENTRY = ("rendimiento-addons", "Apply")
 
 
 def managers(live: Object) -> dict[tuple[str, str], str]:
     """Return the API version of each managedFields entry, by manager and operation."""
-    return {(each["manager"], each["operation"]): each["apiVersion"] for each in live["metadata"]["managedFields"]}
+    return {(entry["manager"], entry["operation"]): entry["apiVersion"] for entry in live["metadata"]["managedFields"]}
 
 
 def set_managed_fields(kube: Kube, kind: str, name: str, namespace: str, entries: list[Object]) -> Object:
@@ -20,7 +20,7 @@ def set_managed_fields(kube: Kube, kind: str, name: str, namespace: str, entries
 
 
 def scale(kube: Kube, name: str, namespace: str, replicas: int) -> None:
-    """Do what `kubectl scale deployment` does."""
+    """Scale a Deployment in the same way as `kubectl scale`."""
     kube.patch("deployment", name, {"spec": {"replicas": replicas}}, namespace, subresource="scale", manager="kubectl")
 
 
@@ -34,5 +34,5 @@ def with_adopt_annotation(manifest: Object) -> Object:
 
 
 def assert_nothing_pending(engine: Engine) -> None:
-    preview = engine.preview().succeeded()
+    preview = engine.preview().assert_succeeded()
     assert not [name for name, addon in preview.details.items() if addon.plan.pending], preview.output

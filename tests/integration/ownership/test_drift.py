@@ -1,4 +1,4 @@
-"""A sync reverts manual changes to the fields in the source and keeps the fields that others added."""
+"""A sync reverts manual changes to the fields in the source and keeps the fields that other managers added."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def drift(new_engine: Callable[[], Engine], kube: Kube) -> Drift:
     engine = new_engine()
     config_maps = [config_map(name) for name in ("edited", "applied", "deleted", "same")]
     engine.repository.addon(ADDON, deployment("app", replicas=2), *config_maps, wait=0)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     uid = kube.get("deployment", "app", ADDON)["metadata"]["uid"]
 
     scale(kube, "app", ADDON, 1)
@@ -40,8 +40,8 @@ def drift(new_engine: Callable[[], Engine], kube: Kube) -> Drift:
     kube.delete("configmap", "deleted", ADDON)
     engine.repository.write(f"{ADDON}/objects.yaml", "not: committed\n")
     checkout = engine.repository.fingerprint()
-    preview = engine.preview(commit=False).succeeded()
-    return Drift(engine, uid, checkout, preview, engine.sync(commit=False).synced())
+    preview = engine.preview(commit=False).assert_succeeded()
+    return Drift(engine, uid, checkout, preview, engine.sync(commit=False).assert_synced())
 
 
 def test_preview_shows_drift(drift: Drift) -> None:
@@ -64,26 +64,26 @@ def test_sync_reverts_drift_in_place(drift: Drift, kube: Kube) -> None:
 
 
 @pytest.mark.usefixtures("drift")
-def test_sync_keeps_fields_added_by_others(kube: Kube) -> None:
+def test_sync_keeps_fields_added_by_other_managers(kube: Kube) -> None:
     assert kube.get("configmap", "edited", ADDON)["data"] == {"key": "value", "extra": "not ours"}
 
 
 @pytest.mark.case("B28")
 def test_takes_field_back_from_other_manager_and_names_it(drift: Drift, kube: Kube) -> None:
-    assert "takes .data.key from lambda" in drift.preview.output
+    assert "takes over .data.key from lambda" in drift.preview.output
     assert kube.get("configmap", "applied", ADDON)["data"] == {"key": "value"}
 
 
 def test_run_ignores_uncommitted_changes_and_leaves_checkout_untouched(drift: Drift) -> None:
     assert drift.engine.repository.fingerprint() == drift.checkout
-    assert f"uncommitted changes are not part of this run: {ADDON}/objects.yaml" in drift.preview.output
+    assert f"ignoring uncommitted changes: {ADDON}/objects.yaml" in drift.preview.output
 
 
 def test_reverts_manual_edit_that_is_mutually_exclusive_with_source(engine: Engine, kube: Kube) -> None:
     addon, app = "drift-exclusive", deployment("app", replicas=0)
     main_container(app)["env"] = [{"name": "NAME", "value": "x"}]
     engine.repository.addon(addon, app, wait=0)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     reference = {"name": "NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}
     edit = [
         {"op": "replace", "path": "/spec/template/spec/containers/0/env/0", "value": reference},
@@ -92,10 +92,10 @@ def test_reverts_manual_edit_that_is_mutually_exclusive_with_source(engine: Engi
     kube.patch("deployment", "app", edit, addon, type="json", manager="kubectl-edit")
 
     item = engine.preview()[addon].item(f"Deployment {addon}/app")
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
-    assert (item.action, item.verdict, item.absorbs) == ("update", "verified", ["kubectl-edit"])
-    assert {"-    note: manual", "-          valueFrom:"} <= set(item.unified().splitlines())
+    assert (item.action, item.verdict, item.ownership.migrated_managers) == ("update", "verified", ["kubectl-edit"])
+    assert {"-    note: manual", "-          valueFrom:"} <= set(item.format_diff().splitlines())
     live = kube.get("deployment", "app", addon)
     assert main_container(live)["env"] == main_container(app)["env"]
     assert "note" not in live["metadata"]["labels"]

@@ -7,6 +7,7 @@ import json
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.ownership.managed_fields import (
     assert_nothing_pending,
     main_container,
@@ -32,9 +33,9 @@ def test_adoption_removes_helm_metadata_even_after_interrupted_migration(engine:
     engine.repository.addon(addon, *map(config_map, names), adopt=True, createNamespace=None)
 
     preview = engine.preview()
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
-    assert "absorbs the fields of helm" in preview.output
+    assert "migrates field ownership from helm" in preview.output
     for name in names:
         assert f"ConfigMap {addon}/{name} (adopt, verified)" in preview.output
         metadata = kube.get("configmap", name, addon)["metadata"]
@@ -55,7 +56,7 @@ def test_adoption_shows_and_removes_kubectl_fields_missing_from_source(engine: E
     engine.repository.addon(addon, new, adopt=True, allowAdoptChanges=True, wait=0)
 
     output = engine.preview().output
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert f"Deployment {addon}/app (update, verified)" in output
     assert "-        - name: OLD" in output
@@ -87,9 +88,9 @@ def test_adoption_replaces_mutually_exclusive_fields_of_previous_manager(engine:
     kube.kubectl("apply", "-f", "-", text=json.dumps(old))
     engine.repository.addon(addon, new, adopt=True, allowAdoptChanges=True, wait=0)
 
-    item = engine.sync().synced()[addon].item(f"Deployment {addon}/app")
+    item = engine.sync().assert_synced()[addon].item(f"Deployment {addon}/app")
 
-    assert (item.action, item.verdict) == ("update", "verified"), item.reason
+    assert (item.action, item.verdict) == ("update", "verified"), item.message
     live = kube.get("deployment", "app", addon)
     assert live["spec"]["template"]["spec"]["volumes"] == [{"name": "scratch", "emptyDir": {}}]
     assert {"httpGet", "tcpSocket"} & main_container(live)["livenessProbe"].keys() == {"tcpSocket"}
@@ -107,16 +108,17 @@ def test_field_added_by_previous_manager_after_planning_is_not_removed(
     kube.apply(config_map("settings", addon, planned), manager=manager)
     engine.repository.addon(addon, config_map("settings", data={"kept": "1"}), adopt=True, allowAdoptChanges=True)
 
-    run = engine.sync(meanwhile=lambda: kube.apply(extended, manager=manager))
+    run = engine.sync(after_planning=lambda: kube.apply(extended, manager=manager))
 
-    assert run[addon].ownership(title) == [f"absorbs the fields of {manager}", "removes .data.reviewed"]
+    assert run[addon].ownership(title) == [f"migrates field ownership from {manager}", "removes .data.reviewed"]
     assert run.phases == {addon: "Error"}
-    assert f"{title}: it was changed since the plan was made" in run[addon].failure
+    assert run.reason(addon) == Code.APPLY_FAILED
+    assert f"{title}: another client modified the object" in run[addon].error
     live = kube.get("configmap", "settings", addon)
     assert live["data"] == extended["data"]
     assert managers(live).keys() == {(manager, "Apply")}
 
     # The next plan shows the new field, so the sync may remove it.
-    again = engine.sync().synced()
-    assert again[addon].ownership(title)[1:] == ["removes .data.new", "removes .data.reviewed"]
+    next_run = engine.sync().assert_synced()
+    assert next_run[addon].ownership(title)[1:] == ["removes .data.new", "removes .data.reviewed"]
     assert kube.get("configmap", "settings", addon)["data"] == {"kept": "1"}

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import ADOPT_ANNOTATION, OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.ownership.managed_fields import with_adopt_annotation
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
@@ -17,24 +18,21 @@ from tests.support.objects import config_map, deployment, namespace
 pytestmark = pytest.mark.case("B27")
 
 NAMESPACE, ADOPTER, PREVIOUS = "foreign-objects", "foreign-adopter", "foreign-previous"
-RELEASED = ("other-release", "other-namespace")
+IN_OTHER_RELEASE = ("other-release", "other-namespace")
 HANDED_OVER = ("labeled", "unlabeled")
-HINT = f'To take it from there, annotate it in the source with {ADOPT_ANNOTATION}: "true"'
 REASONS = {
-    "other-release": f"belongs to Helm release old in namespace {NAMESPACE}. {HINT}",
-    "other-namespace": f"belongs to Helm release {ADOPTER} in namespace elsewhere. {HINT}",
-    "controlled": (
-        "belongs to Deployment owner, whose controller made it and goes on writing it: remove it from the source"
-    ),
-    **dict.fromkeys(HANDED_OVER, f"belongs to add-on {PREVIOUS}, which is not part of this run. {HINT}"),
+    "other-release": Reason(Code.OWNED_BY_HELM_RELEASE, release="old", namespace=NAMESPACE),
+    "other-namespace": Reason(Code.OWNED_BY_HELM_RELEASE, release=ADOPTER, namespace="elsewhere"),
+    "controlled": Reason(Code.OWNED_BY_CONTROLLER, controller="Deployment owner"),
+    **dict.fromkeys(HANDED_OVER, Reason(Code.OWNED_BY_ADDON, addon=PREVIOUS, state="is not part of this run")),
 }
 
 
-def title_of(name: str) -> str:
+def config_map_title(name: str) -> str:
     return f"ConfigMap {NAMESPACE}/{name}"
 
 
-def in_release(name: str, release: str, release_namespace: str) -> Object:
+def helm_config_map(name: str, release: str, release_namespace: str) -> Object:
     annotations = {"meta.helm.sh/release-name": release, "meta.helm.sh/release-namespace": release_namespace}
     return config_map(name, NAMESPACE, annotations=annotations, labels={"app.kubernetes.io/managed-by": "Helm"})
 
@@ -72,14 +70,16 @@ def runs(new_engine: Callable[[], Engine], kube: Kube) -> Runs:
 
     kube.create(namespace(NAMESPACE))
     repository.addon(PREVIOUS, *map(config_map, HANDED_OVER), namespace=NAMESPACE)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     kube.label("configmap", "unlabeled", {OWNER_LABEL: None}, NAMESPACE)
     controller = {**create_owner(kube, NAMESPACE), "controller": True}
     kube.create(config_map("controlled", NAMESPACE, ownerReferences=[controller]))
     # Only the fields of the manager `helm` are migrated, so cover both cases.
-    kube.create(in_release("other-namespace", ADOPTER, "elsewhere"))
+    kube.create(helm_config_map("other-namespace", ADOPTER, "elsewhere"))
     kube.create(
-        in_release("other-release", "old", NAMESPACE), in_release("own-release", ADOPTER, NAMESPACE), manager="helm"
+        helm_config_map("other-release", "old", NAMESPACE),
+        helm_config_map("own-release", ADOPTER, NAMESPACE),
+        manager="helm",
     )
     before = config_maps()
 
@@ -101,45 +101,46 @@ def runs(new_engine: Callable[[], Engine], kube: Kube) -> Runs:
 @pytest.mark.parametrize("name", REASONS)
 def test_blocks_equal_object_of_other_owner_and_names_owner(runs: Runs, name: str) -> None:
     for run in (runs.preview, runs.blocked):
-        item = run[ADOPTER].item(title_of(name))
+        item = run[ADOPTER].item(config_map_title(name))
         assert (item.action, item.verdict, item.reason) == ("blocked", "verified", REASONS[name])
 
 
 def test_foreign_object_fails_addon_before_any_write(runs: Runs) -> None:
-    assert runs.blocked.phases[ADOPTER] == "Error"
+    assert (runs.blocked.phases[ADOPTER], runs.blocked.reason(ADOPTER)) == ("Error", Code.PREFLIGHT_FAILED)
     assert not runs.blocked.requests.writes.on_objects
 
 
 def test_adopts_object_of_helm_release_with_addon_name_and_namespace(runs: Runs) -> None:
     for run in (runs.preview, runs.blocked):
-        assert run[ADOPTER].actions[title_of("own-release")] == "adopt"
+        assert run[ADOPTER].actions[config_map_title("own-release")] == "adopt"
 
 
-@pytest.mark.parametrize("name", [*RELEASED, *HANDED_OVER])
+@pytest.mark.parametrize("name", [*IN_OTHER_RELEASE, *HANDED_OVER])
 def test_adopt_annotation_takes_object_from_other_owner(runs: Runs, kube: Kube, name: str) -> None:
     metadata = runs.adopted[name]["metadata"]
 
-    runs.requested.synced(ADOPTER)
+    runs.requested.assert_synced(ADOPTER)
     assert (metadata["labels"][OWNER_LABEL], metadata["uid"]) == (ADOPTER, runs.before[name]["metadata"]["uid"])
-    assert title_of(name) in kube.inventory(ADOPTER)
+    assert config_map_title(name) in kube.inventory(ADOPTER)
 
 
-@pytest.mark.parametrize("name", RELEASED)
+@pytest.mark.parametrize("name", IN_OTHER_RELEASE)
 def test_adoption_shows_and_removes_metadata_of_other_release(runs: Runs, name: str) -> None:
     metadata = runs.adopted[name]["metadata"]
     removed = {f"-    {key}: {value}" for key, value in runs.before[name]["metadata"]["annotations"].items()}
 
     assert (metadata["annotations"], metadata["labels"]) == ({ADOPT_ANNOTATION: "true"}, {OWNER_LABEL: ADOPTER})
-    assert removed <= set(runs.requested[ADOPTER].item(title_of(name)).unified().splitlines())
+    assert removed <= set(runs.requested[ADOPTER].item(config_map_title(name)).format_diff().splitlines())
 
 
-def test_previous_addon_forgets_adopted_objects_without_pruning(runs: Runs, kube: Kube) -> None:
+def test_previous_addon_stops_managing_adopted_objects_without_pruning(runs: Runs, kube: Kube) -> None:
     for run in (runs.previous_alone, runs.both):
-        assert not [title for addon in run.synced().details.values() for title in addon.pruned]
-    assert sorted(runs.previous_alone[PREVIOUS].outcome.notes) == [
-        f"{title_of(name)}: belongs to add-on {ADOPTER} now" for name in HANDED_OVER
+        assert not [title for addon in run.assert_synced().details.values() for title in addon.pruned]
+    released = sorted(runs.previous_alone[PREVIOUS].result.released, key=lambda entry: entry.key)
+    assert [(str(entry.key), entry.reason) for entry in released] == [
+        (config_map_title(name), Reason(Code.OWNER_CHANGED, addon=ADOPTER)) for name in HANDED_OVER
     ]
-    assert kube.inventory(PREVIOUS).keys() == {title_of("stays")}
+    assert kube.inventory(PREVIOUS).keys() == {config_map_title("stays")}
     for name in HANDED_OVER:
         assert kube.get("configmap", name, NAMESPACE) == runs.adopted[name]
 
@@ -158,4 +159,5 @@ def test_adopt_annotation_does_not_override_controller_reference(engine: Engine,
 
     assert run.phases == {addon: "Error"}
     assert run[addon].actions[f"ConfigMap {addon}/controlled"] == "blocked"
+    assert run[addon].codes[f"ConfigMap {addon}/controlled"] == Code.OWNED_BY_CONTROLLER
     assert run[addon].actions[f"ConfigMap {addon}/owned"] == "update"

@@ -1,4 +1,4 @@
-"""A sync leaves a field alone if the definition ignores it, an autoscaler owns it, or a controller injected it."""
+"""A sync keeps a live value if the definition ignores the field, or if an autoscaler or a CA injector sets it."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from dataclasses import dataclass
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.ownership.managed_fields import main_container, scale
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
@@ -94,24 +95,24 @@ class Previews:
 
     first: Run
     report: str
-    afterwards: Run
+    after_sync: Run
 
 
 @pytest.fixture(scope="module", autouse=True)
 def previews(new_engine: Callable[[], Engine], kube: Kube) -> Iterator[Previews]:
     engine = new_engine()
     define(engine, late_replicas=False)
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     change_live_objects(kube)
     report = engine.directory / "preview.md"
-    first = engine.preview(preview_file=report).succeeded()
-    engine.sync().synced()
-    afterwards = engine.preview().succeeded()
+    first = engine.preview(preview_file=report).assert_succeeded()
+    engine.sync().assert_synced()
+    after_sync = engine.preview().assert_succeeded()
 
     define(engine, late_replicas=True)
-    engine.sync().synced()
-    yield Previews(first, report.read_text(), afterwards)
+    engine.sync().assert_synced()
+    yield Previews(first, report.read_text(), after_sync)
     kube.delete(WEBHOOKS, ADDON)
 
 
@@ -125,8 +126,8 @@ def test_preview_reports_ignored_fields_but_not_as_changes(previews: Previews) -
 
     assert updated == [f"Deployment {ADDON}/manual"]
     assert "+  updated" not in previews.first.output
-    assert "leaves .data.applied to lambda: ignored" in previews.report
-    assert "leaves .data.updated to other: ignored" in previews.report
+    assert f"ignores .data.applied (managed by lambda): {Code.IGNORE_RULE.template}" in previews.report
+    assert f"ignores .data.updated (managed by other): {Code.IGNORE_RULE.template}" in previews.report
 
 
 def test_keeps_all_keys_of_ignored_map(previews: Previews, kube: Kube) -> None:
@@ -134,7 +135,7 @@ def test_keeps_all_keys_of_ignored_map(previews: Previews, kube: Kube) -> None:
 
     assert live["data"] == {"a": "1", "b": "2", "added": "2"}
     assert live["metadata"]["labels"] == {"app": "2", "added": "2", OWNER_LABEL: ADDON}
-    assert "leaves .data as it is: ignored" in previews.report
+    assert f"ignores .data: {Code.IGNORE_RULE.template}" in previews.report
 
 
 @pytest.mark.parametrize("name", ["autoscaled", "late-replicas"])
@@ -151,9 +152,10 @@ def test_keeps_injected_ca_bundle_and_names_its_manager(previews: Previews, kube
     live = kube.get(WEBHOOKS, ADDON)
 
     assert [webhook["clientConfig"]["caBundle"] for webhook in live["webhooks"]] == [CA_BUNDLE, CA_BUNDLE]
-    assert "leaves .webhooks[0].clientConfig.caBundle to injector: filled in by a controller" in previews.report
+    field = ".webhooks[0].clientConfig.caBundle"
+    assert f"ignores {field} (managed by injector): {Code.CA_BUNDLE_INJECTED.template}" in previews.report
     assert "webhooks[1]" not in previews.report
 
 
 def test_ignored_fields_leave_nothing_pending(previews: Previews) -> None:
-    assert not previews.afterwards.addons[ADDON]["pending"]
+    assert not previews.after_sync.addons[ADDON]["pending"]

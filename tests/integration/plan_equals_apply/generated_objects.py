@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from tests.support.objects import custom_kind
+from tests.support.objects import custom_resource_definition
 
 Object = dict[str, Any]
 Path = tuple[str | int, ...]
@@ -50,7 +50,7 @@ class ObjectKind:
     namespaced: bool = True
 
 
-TEXTS = ("value", "first\nsecond\n\n  indented\n", "- a: b\n# no comment\n", "ä ß €", "", "yes", "tab\there", "1e3")
+STRINGS = ("value", "first\nsecond\n\n  indented\n", "- a: b\n# no comment\n", "ä ß €", "", "yes", "tab\there", "1e3")
 
 _METADATA = (
     Choice(("metadata", "labels", "team"), (ABSENT, ABSENT, "red", "blue", "")),
@@ -80,7 +80,7 @@ _CONTAINER_PORTS = (
 _PROBES = (ABSENT, {"httpGet": {"path": "/", "port": 80}}, {"tcpSocket": {"port": 80}, "initialDelaySeconds": 0})
 
 
-def _pods(*path: str) -> tuple[Choice, ...]:
+def _pod_choices(*path: str) -> tuple[Choice, ...]:
     """Return the choices for the pod template at a path. Its first container is `main`."""
     spec: Path = (*path, "spec")
     main: Path = (*spec, "containers", 0)
@@ -105,10 +105,10 @@ def _template(**spec: Any) -> Object:
     return {"metadata": {"labels": {"app": "it"}}, "spec": {**spec, "containers": [{"name": "main", "image": "none"}]}}
 
 
-_SELECTED: Object = {"selector": {"matchLabels": {"app": "it"}}, "template": _template()}
+_WORKLOAD_SPEC: Object = {"selector": {"matchLabels": {"app": "it"}}, "template": _template()}
 _OTHER_SELECTOR = Choice(("spec", "selector", "matchLabels", "more"), (ABSENT, "than-before"))
 
-_ROLES_RULES: tuple[Any, ...] = (
+_ROLE_RULES: tuple[Any, ...] = (
     [{"apiGroups": [""], "resources": ["pods", "configmaps"], "verbs": ["get", "list"]}],
     [{"apiGroups": [""], "resources": ["configmaps", "pods"], "verbs": ["get"]}],
 )
@@ -120,7 +120,7 @@ _SUBJECTS = (
 _RBAC = ("rbac.authorization.k8s.io/v1",)
 _SECRET_VALUES = ("swordfish", "sword\nswordfish", "", "ß-swordfish")
 _SECRETS = tuple(base64.b64encode(text.encode()).decode() for text in _SECRET_VALUES)
-_SECRET_TEXTS = ("swordfish-1", "swordfish\n2\n", "", "1e3-swordfish")
+_SECRET_STRINGS = ("swordfish-1", "swordfish\n2\n", "", "1e3-swordfish")
 _SERVICE_PORTS = (
     [{"port": 80}],
     [{"port": 80, "targetPort": 8080}],
@@ -134,7 +134,7 @@ KINDS: dict[str, ObjectKind] = {
         ("v1",),
         {"data": {"kept": "value"}},
         (
-            *(Choice(("data", key), (ABSENT, *TEXTS)) for key in ("a", "b", "file.yaml")),
+            *(Choice(("data", key), (ABSENT, *STRINGS)) for key in ("a", "b", "file.yaml")),
             Choice(("binaryData", "raw"), (ABSENT, ABSENT, "AAEC")),
         ),
     ),
@@ -147,7 +147,7 @@ KINDS: dict[str, ObjectKind] = {
         {"data": {"kept": _SECRETS[0]}},
         (
             *(Choice(("data", key), (ABSENT, *_SECRETS)) for key in ("a", "b")),
-            *(Choice(("stringData", key), (ABSENT, *_SECRET_TEXTS)) for key in ("a", "c")),
+            *(Choice(("stringData", key), (ABSENT, *_SECRET_STRINGS)) for key in ("a", "c")),
         ),
         immutable=(Choice(("type",), ("Opaque", "test.io/own")),),
     ),
@@ -183,9 +183,9 @@ KINDS: dict[str, ObjectKind] = {
     "Deployment": ObjectKind(
         "Deployment",
         ("apps/v1",),
-        {"spec": _SELECTED},
+        {"spec": _WORKLOAD_SPEC},
         (
-            *_pods("spec", "template"),
+            *_pod_choices("spec", "template"),
             Choice(("spec", "replicas"), (ABSENT, 0, 1, 2)),
             Choice(("spec", "strategy"), (ABSENT, {"type": "RollingUpdate"}, {"rollingUpdate": {"maxSurge": "50%"}})),
             Choice(("spec", "revisionHistoryLimit"), (ABSENT, 0, 10)),
@@ -195,9 +195,9 @@ KINDS: dict[str, ObjectKind] = {
     "StatefulSet": ObjectKind(
         "StatefulSet",
         ("apps/v1",),
-        {"spec": {**_SELECTED, "serviceName": "it"}},
+        {"spec": {**_WORKLOAD_SPEC, "serviceName": "it"}},
         (
-            *_pods("spec", "template"),
+            *_pod_choices("spec", "template"),
             Choice(("spec", "replicas"), (ABSENT, 0, 1)),
             Choice(("spec", "updateStrategy"), (ABSENT, {"type": "OnDelete"}, {"type": "RollingUpdate"})),
         ),
@@ -206,8 +206,8 @@ KINDS: dict[str, ObjectKind] = {
     "DaemonSet": ObjectKind(
         "DaemonSet",
         ("apps/v1",),
-        {"spec": _SELECTED},
-        (*_pods("spec", "template"), Choice(("spec", "minReadySeconds"), (ABSENT, 0, 1))),
+        {"spec": _WORKLOAD_SPEC},
+        (*_pod_choices("spec", "template"), Choice(("spec", "minReadySeconds"), (ABSENT, 0, 1))),
         immutable=(_OTHER_SELECTOR,),
     ),
     "Job": ObjectKind(
@@ -232,7 +232,7 @@ KINDS: dict[str, ObjectKind] = {
             }
         },
         (
-            *_pods("spec", "jobTemplate", "spec", "template"),
+            *_pod_choices("spec", "jobTemplate", "spec", "template"),
             Choice(("spec", "schedule"), ("0 0 1 1 *", "5 4 2 1 *")),
             Choice(("spec", "concurrencyPolicy"), (ABSENT, "Allow", "Forbid")),
             Choice(("spec", "successfulJobsHistoryLimit"), (ABSENT, 0, 3)),
@@ -299,7 +299,7 @@ KINDS: dict[str, ObjectKind] = {
             Choice(("imagePullSecrets",), (ABSENT, [{"name": "a"}], [{"name": "b"}, {"name": "a"}], [])),
         ),
     ),
-    "Role": ObjectKind("Role", _RBAC, {"rules": []}, (Choice(("rules",), _ROLES_RULES),)),
+    "Role": ObjectKind("Role", _RBAC, {"rules": []}, (Choice(("rules",), _ROLE_RULES),)),
     "RoleBinding": ObjectKind(
         "RoleBinding",
         _RBAC,
@@ -308,7 +308,7 @@ KINDS: dict[str, ObjectKind] = {
         immutable=(Choice(("roleRef", "name"), ("it", "other")),),
     ),
     "ClusterRole": ObjectKind(
-        "ClusterRole", _RBAC, {"rules": []}, (Choice(("rules",), (*_ROLES_RULES, [])),), namespaced=False
+        "ClusterRole", _RBAC, {"rules": []}, (Choice(("rules",), (*_ROLE_RULES, [])),), namespaced=False
     ),
     "ClusterRoleBinding": ObjectKind(
         "ClusterRoleBinding",
@@ -413,85 +413,85 @@ def gadget_crd(group: str = GROUP, *, extra: bool = False) -> Object:
         }
         for name in ("v1", "v1beta1")
     ]
-    result = custom_kind(group, "Gadget")
-    result["spec"]["versions"] = versions
-    return result
+    crd = custom_resource_definition(group, "Gadget")
+    crd["spec"]["versions"] = versions
+    return crd
 
 
 _INTEGER: Object = {"type": "integer"}
 _STRING: Object = {"type": "string"}
 
 
-def draw(rng: random.Random, template: str, name: str) -> Object:
+def generate_object(rng: random.Random, template: str, name: str) -> Object:
     """Return a random object. `template` is a key of `KINDS`."""
     kind = KINDS[template]
-    result: Object = {"apiVersion": kind.api_versions[0], "kind": kind.kind, "metadata": {"name": name}}
-    result |= copy.deepcopy(kind.base)
+    manifest: Object = {"apiVersion": kind.api_versions[0], "kind": kind.kind, "metadata": {"name": name}}
+    manifest |= copy.deepcopy(kind.base)
     for choice in kind.immutable:
-        put(result, choice.path, choice.values[0])
+        set_field(manifest, choice.path, choice.values[0])
     for choice in (*kind.choices, *_METADATA):
-        if not has(result, choice.path) or rng.random() < 0.7:
-            put(result, choice.path, rng.choice(choice.values))
-    return result
+        if not has_field(manifest, choice.path) or rng.random() < 0.7:
+            set_field(manifest, choice.path, rng.choice(choice.values))
+    return manifest
 
 
-def redraw(rng: random.Random, template: str, manifest: Object, count: int) -> list[str]:
+def randomize_fields(rng: random.Random, template: str, manifest: Object, count: int) -> list[str]:
     """Assign new random values to `count` fields, and describe each change."""
-    changed = []
+    changes = []
     for _ in range(count):
         choice = rng.choice((*KINDS[template].choices, *_METADATA))
         value = rng.choice(choice.values)
-        put(manifest, choice.path, value)
-        changed.append(f"{dotted(choice.path)} := {value!r}")
-    return changed
+        set_field(manifest, choice.path, value)
+        changes.append(f"{dotted(choice.path)} := {value!r}")
+    return changes
 
 
-def choices_of(template: str) -> tuple[Choice, ...]:
+def list_choices(template: str) -> tuple[Choice, ...]:
     return (*KINDS[template].choices, *_METADATA)
 
 
 def shuffle(rng: random.Random, manifest: Object) -> None:
     """Shuffle every list in the object."""
-    for each in _lists(manifest):
-        rng.shuffle(each)
+    for items in _lists(manifest):
+        rng.shuffle(items)
 
 
 def _lists(value: Any) -> Iterator[list[Any]]:
     if isinstance(value, list):
         yield value
-    for each in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
-        yield from _lists(each)
+    for child in value.values() if isinstance(value, dict) else value if isinstance(value, list) else ():
+        yield from _lists(child)
 
 
-def at(value: Any, path: Path) -> Any:
+def get_field(value: Any, path: Path) -> Any:
     """Return the value at a path, or `ABSENT`."""
     for step in path:
-        known = step in value if isinstance(value, dict) else isinstance(value, list) and step in range(len(value))
-        if not known:
+        exists = step in value if isinstance(value, dict) else isinstance(value, list) and step in range(len(value))
+        if not exists:
             return ABSENT
         value = value[step]
     return value
 
 
-def has(value: Any, path: Path) -> bool:
-    return at(value, path) is not ABSENT
+def has_field(value: Any, path: Path) -> bool:
+    return get_field(value, path) is not ABSENT
 
 
-def put(manifest: Object, path: Path, value: Any) -> None:
+def set_field(manifest: Object, path: Path, value: Any) -> None:
     """Set a field, creating missing parent maps. `ABSENT` removes the field."""
-    here: Any = manifest
+    parent: Any = manifest
     for step in path[:-1]:
-        if isinstance(here, dict):
-            if value is ABSENT and step not in here:
+        if isinstance(parent, dict):
+            if value is ABSENT and step not in parent:
                 return
-            if here.get(step) is None:
-                here[step] = {}
-        here = here[step]
+            if parent.get(step) is None:
+                parent[step] = {}
+        parent = parent[step]
     last = path[-1]
     if value is not ABSENT:
-        here[last] = copy.deepcopy(value)
-    elif isinstance(here, dict):
-        here.pop(last, None)
+        parent[last] = copy.deepcopy(value)
+    elif isinstance(parent, dict):
+        parent.pop(last, None)
 
 
 def dotted(path: Path) -> str:

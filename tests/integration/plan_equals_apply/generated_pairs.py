@@ -20,18 +20,18 @@ from tests.integration.plan_equals_apply.generated_objects import (
     WORKLOADS,
     Object,
     Path,
-    at,
-    choices_of,
-    draw,
     gadget_crd,
-    has,
+    generate_object,
+    get_field,
+    has_field,
+    list_choices,
     pointer,
-    put,
-    redraw,
+    randomize_fields,
+    set_field,
     shuffle,
 )
 
-Creator = Literal["nobody", "addon", "kubectl apply", "kubectl apply --server-side", "kubectl create", "post", "apply"]
+Creator = Literal["none", "addon", "kubectl apply", "kubectl apply --server-side", "kubectl create", "post", "apply"]
 Verb = Literal["merge", "strategic", "json", "apply", "put", "scale", "status", "delete", "create", "kubectl apply"]
 
 TRAITS = (
@@ -62,7 +62,7 @@ TRAITS = (
     "drift",
     "terminating object",
 )
-"""The subject of each pair in a round, by pair number."""
+"""The scenario of each pair in a round, by pair number."""
 
 UNVERIFIABLE = frozenset({"new namespace", "new CRD", "schema changes", "terminating object"})
 """Traits for which a dry run cannot verify every object."""
@@ -72,7 +72,7 @@ BLOCKED = frozenset(
 )
 """Traits for which the sync is expected to fail or to be blocked."""
 
-UPDATER, TOOL, HUMAN = "updater", "other-tool", "kubectl-edit"
+UPDATER, TOOL, USER = "updater", "other-tool", "kubectl-edit"
 
 
 @dataclass
@@ -90,27 +90,27 @@ class Entry:
     def identity(self) -> tuple[str, str]:
         return str(self.manifest["kind"]), self.name
 
-    def placed(self, namespace: str) -> Object:
+    def with_namespace(self, namespace: str) -> Object:
         """Return a copy with an explicit namespace, which clients other than the engine need."""
-        result = copy.deepcopy(self.manifest)
+        manifest = copy.deepcopy(self.manifest)
         if self.template in KINDS and KINDS[self.template].namespaced:
-            result["metadata"]["namespace"] = namespace
-        return result
+            manifest["metadata"]["namespace"] = namespace
+        return manifest
 
 
 @dataclass
 class Edit:
-    """A change to a live object. Depending on the verb, `body` is a patch, an object, or a path and a value."""
+    """A change to a live object. Depending on the verb, `payload` is a patch, an object, or a path and a value."""
 
     verb: Verb
     manifest: Object
-    body: Any = None
+    payload: Any = None
     manager: str = UPDATER
 
     def __str__(self) -> str:
         metadata = self.manifest["metadata"]
-        body = "" if self.body is None else f" {json.dumps(self.body, default=repr, ensure_ascii=False)}"
-        return f"{self.verb} {self.manifest['kind']} {metadata['name']} as {self.manager}{body}"
+        payload = "" if self.payload is None else f" {json.dumps(self.payload, default=repr, ensure_ascii=False)}"
+        return f"{self.verb} {self.manifest['kind']} {metadata['name']} as {self.manager}{payload}"
 
 
 @dataclass
@@ -151,9 +151,9 @@ class Pair:
     def __str__(self) -> str:
         lines = [
             f"pair {self.seed}:{self.number} ({self.trait}), created by {self.creator}; definition {self.fields}",
-            *(f"  before {json.dumps(one, ensure_ascii=False)}" for one in self.before),
-            *(f"  edit   {one}" for one in self.edits),
-            *(f"  after  {json.dumps(one, ensure_ascii=False)}" for one in self.after),
+            *(f"  before {json.dumps(manifest, ensure_ascii=False)}" for manifest in self.before),
+            *(f"  edit   {edit}" for edit in self.edits),
+            *(f"  after  {json.dumps(manifest, ensure_ascii=False)}" for manifest in self.after),
         ]
         return "\n".join(lines)
 
@@ -174,10 +174,10 @@ _CREATORS: dict[str, Creator] = {
     "apply": "apply",
     "adoption disabled": "post",
     "adoption without changes": "kubectl apply",
-    "first install": "nobody",
-    "new namespace": "nobody",
-    "new CRD": "nobody",
-    "missing namespace": "nobody",
+    "first install": "none",
+    "new namespace": "none",
+    "new CRD": "none",
+    "missing namespace": "none",
 }
 
 
@@ -196,8 +196,8 @@ class _Generator:
         fields = {"wait": 0, "prune": rng.random() < 0.8, "adopt": rng.random() < 0.85}
         fields["allowAdoptChanges"] = rng.random() < 0.85
         pair.first_fields = {"wait": 0, "prune": True}
-        self.before = [self.entry() for _ in range(rng.randint(4, 7))]
-        self.after = self.mutated(self.before)
+        self.before = [self.new_entry() for _ in range(rng.randint(4, 7))]
+        self.after = self.mutate(self.before)
         match pair.trait:
             case "new namespace":
                 fields["createNamespace"] = True
@@ -224,83 +224,85 @@ class _Generator:
                 self._nulls()
             case "many removals":
                 self._many_removals()
-        if pair.creator == "nobody":
+        if pair.creator == "none":
             self.before = []
         if pair.trait.startswith("drift") or (
             self.before and rng.random() < 0.4 and pair.trait != "adoption without changes"
         ):
-            drifts = pair.trait.startswith("drift")
-            fields |= {"adopt": True, "allowAdoptChanges": True} if drifts and rng.random() < 0.8 else {}
-            self._edit()
+            has_drift = pair.trait.startswith("drift")
+            fields |= {"adopt": True, "allowAdoptChanges": True} if has_drift and rng.random() < 0.8 else {}
+            self._add_edits()
         if pair.trait == "terminating object":
             self._terminating_object()
         if pair.trait in ("post", "apply") and rng.random() < 0.9:
             # Without the annotation, conflicts with another manager block the adoption.
-            for one in self.after:
-                one.manifest["metadata"].setdefault("annotations", {})[ADOPT_ANNOTATION] = "true"
+            for entry in self.after:
+                entry.manifest["metadata"].setdefault("annotations", {})[ADOPT_ANNOTATION] = "true"
         by_engine = pair.creator == "addon"
-        pair.before = [one.manifest if by_engine else one.placed(pair.name) for one in self.before]
-        pair.after = [one.manifest for one in self.after]
+        pair.before = [entry.manifest if by_engine else entry.with_namespace(pair.name) for entry in self.before]
+        pair.after = [entry.manifest for entry in self.after]
         pair.fields = fields
 
     # Sources
 
-    def entry(self, template: str = "") -> Entry:
+    def new_entry(self, template: str = "") -> Entry:
         template = template or self.rng.choice([*KINDS, *WORKLOADS, "ConfigMap", "Gadget"])
         self._count += 1
         name = f"{template.lower().replace(' ', '-')}-{self._count}"
-        result = draw(self.rng, template, name if KINDS[template].namespaced else f"{self.pair.name}-{name}")
+        manifest = generate_object(
+            self.rng, template, name if KINDS[template].namespaced else f"{self.pair.name}-{name}"
+        )
         if self.rng.random() < 0.1:
-            result["metadata"].setdefault("annotations", {})["helm.sh/resource-policy"] = "keep"
-        return Entry(template, result)
+            manifest["metadata"].setdefault("annotations", {})["helm.sh/resource-policy"] = "keep"
+        return Entry(template, manifest)
 
-    def mutated(self, entries: list[Entry]) -> list[Entry]:
+    def mutate(self, entries: list[Entry]) -> list[Entry]:
         """Return a shuffled copy with some objects removed, added and changed."""
         rng = self.rng
-        result = [copy.deepcopy(one) for one in entries if rng.random() > 0.15]
-        for one in result:
+        mutated = [copy.deepcopy(entry) for entry in entries if rng.random() > 0.15]
+        for entry in mutated:
             if rng.random() < 0.5:
-                redraw(rng, one.template, one.manifest, rng.randint(1, 2))
+                randomize_fields(rng, entry.template, entry.manifest, rng.randint(1, 2))
             if rng.random() < 0.2:
-                shuffle(rng, one.manifest)
+                shuffle(rng, entry.manifest)
             if rng.random() < 0.2:
-                one.manifest["metadata"]["namespace"] = self.pair.name
-        result += [self.entry() for _ in range(rng.randint(0, 2))]
-        rng.shuffle(result)
-        return result
+                entry.manifest["metadata"]["namespace"] = self.pair.name
+        mutated += [self.new_entry() for _ in range(rng.randint(0, 2))]
+        rng.shuffle(mutated)
+        return mutated
 
-    def _both(self, template: str) -> Entry:
+    def _add_to_both(self, template: str) -> Entry:
         """Add an object to `before` and `after`, and return the copy in `after`."""
-        result = self.entry(template)
-        self.before.append(result)
-        self.after.append(copy.deepcopy(result))
+        entry = self.new_entry(template)
+        self.before.append(entry)
+        self.after.append(copy.deepcopy(entry))
         return self.after[-1]
 
     def _invalid_field(self) -> None:
         template, path, value = self.rng.choice(INVALID)
-        put(self._both(template).manifest, path, value)
+        set_field(self._add_to_both(template).manifest, path, value)
 
     def _immutable_field(self) -> None:
         template = self.rng.choice([name for name, kind in KINDS.items() if kind.immutable])
         choice = self.rng.choice(KINDS[template].immutable)
-        put(self._both(template).manifest, choice.path, choice.values[1])
+        set_field(self._add_to_both(template).manifest, choice.path, choice.values[1])
 
     def _versions(self) -> None:
         for template in ("Gadget", "HorizontalPodAutoscaler", "Gadget"):
             first, second = self.rng.sample(KINDS[template].api_versions, 2)
-            result = self._both(template)
+            entry = self._add_to_both(template)
             self.before[-1].manifest["apiVersion"] = first
-            result.manifest["apiVersion"] = second
+            entry.manifest["apiVersion"] = second
             if self.rng.random() < 0.5:
-                redraw(self.rng, template, result.manifest, 1)
+                randomize_fields(self.rng, template, entry.manifest, 1)
 
     def _own_gadget(self) -> Entry:
-        result = self.entry("Gadget")
-        result.manifest["apiVersion"] = f"{self.pair.name}.{GROUP}/v1"
-        return result
+        gadget = self.new_entry("Gadget")
+        gadget.manifest["apiVersion"] = f"{self.pair.name}.{GROUP}/v1"
+        return gadget
 
     def _new_crd(self) -> None:
-        self.after.append(Entry("definition", gadget_crd(f"{self.pair.name}.{GROUP}")))
+        self.after.append(Entry("CRD", gadget_crd(f"{self.pair.name}.{GROUP}")))
         self.after += [self._own_gadget() for _ in range(3)]
         self.rng.shuffle(self.after)
 
@@ -308,34 +310,36 @@ class _Generator:
         """Add a field to a CRD and use it in one of two custom resources."""
         group = f"{self.pair.name}.{GROUP}"
         gadgets = [self._own_gadget() for _ in range(2)]
-        self.before += [Entry("definition", gadget_crd(group)), *gadgets]
-        later = copy.deepcopy(gadgets)
-        later[0].manifest["spec"]["extra"] = "new"
-        self.after += [Entry("definition", gadget_crd(group, extra=True)), *later]
+        self.before += [Entry("CRD", gadget_crd(group)), *gadgets]
+        updated = copy.deepcopy(gadgets)
+        updated[0].manifest["spec"]["extra"] = "new"
+        self.after += [Entry("CRD", gadget_crd(group, extra=True)), *updated]
 
     def _kinds_change(self) -> None:
         """Reuse object names for other kinds."""
         for old, new in (("Deployment", "StatefulSet"), ("ConfigMap", "Secret")):
-            gone = self.entry(old)
-            self.before.append(gone)
-            self.after.append(Entry(new, draw(self.rng, new, gone.name)))
+            removed = self.new_entry(old)
+            self.before.append(removed)
+            self.after.append(Entry(new, generate_object(self.rng, new, removed.name)))
 
     def _nulls(self) -> None:
-        for one in (*self.before, *self.after):
-            free = [choice.path for choice in KINDS[one.template].choices if not has(one.manifest, choice.path)]
-            for path in self.rng.sample(free, min(2, len(free))):
-                put(one.manifest, path, None)
+        for entry in (*self.before, *self.after):
+            unset = [
+                choice.path for choice in KINDS[entry.template].choices if not has_field(entry.manifest, choice.path)
+            ]
+            for path in self.rng.sample(unset, min(2, len(unset))):
+                set_field(entry.manifest, path, None)
         # The API server drops null from a custom resource on create, but rejects it on apply.
-        self.before = [one for one in self.before if one.template != "Gadget"]
+        self.before = [entry for entry in self.before if entry.template != "Gadget"]
 
     def _many_removals(self) -> None:
-        self.before += [self.entry() for _ in range(4)]
+        self.before += [self.new_entry() for _ in range(4)]
         self.after = self.after[: max(2, len(self.after) // 2)]
 
     def _terminating_object(self) -> None:
-        result = self._both("ConfigMap")
-        redraw(self.rng, "ConfigMap", result.manifest, 1)
-        target = self.before[-1].placed(self.pair.name)
+        entry = self._add_to_both("ConfigMap")
+        randomize_fields(self.rng, "ConfigMap", entry.manifest, 1)
+        target = self.before[-1].with_namespace(self.pair.name)
         self.pair.edits += [
             Edit("merge", target, {"metadata": {"finalizers": ["test.io/hold"]}}),
             Edit("delete", target),
@@ -343,54 +347,56 @@ class _Generator:
 
     # Changes by other clients
 
-    def _edit(self) -> None:
+    def _add_edits(self) -> None:
         rng, trait = self.rng, self.pair.trait
-        stays = {one.identity for one in self.after}
-        chance = 0.8 if trait.startswith("drift") else 0.4
-        for one in self.before:
-            if one.template == "definition" or rng.random() > chance:
+        source_identities = {entry.identity for entry in self.after}
+        probability = 0.8 if trait.startswith("drift") else 0.4
+        for entry in self.before:
+            if entry.template == "CRD" or rng.random() > probability:
                 continue
-            possible = self._possible(one, stays=one.identity in stays)
-            wanted = {
+            possible = self._list_possible_edits(entry, in_source=entry.identity in source_identities)
+            preferred = {
                 "drift of kubectl apply": ["kubectl apply", "set"],
                 "drift by deletion": ["delete", "recreate", "set"],
                 "drift of workloads": ["scale", "sidecar", "env", "set"],
                 "drift of ownership": ["unlabel", "strip", "remove", "take", "scale"],
             }.get(trait, possible)
             for edit in rng.sample(possible, len(possible)):
-                if edit in wanted:
-                    self._one_edit(edit, one)
+                if edit in preferred:
+                    self._add_edit(edit, entry)
                     break
 
-    def _possible(self, one: Entry, *, stays: bool) -> list[str]:
+    def _list_possible_edits(self, entry: Entry, *, in_source: bool) -> list[str]:
         names = ["set", "set", "take", "remove", "label", "annotation", "unlabel", "delete", "recreate", "strip"]
         names += ["put", "kubectl apply"]
         # An object with a finalizer cannot be pruned.
-        names += ["finalizer"] if stays else []
-        names += ["scale", "env", "sidecar"] if one.template in WORKLOADS else []
-        names += ["status"] if one.template in ("Gadget", "Service") else []
-        names += ["key"] if one.template in ("ConfigMap", "Secret") else []
+        names += ["finalizer"] if in_source else []
+        names += ["scale", "env", "sidecar"] if entry.template in WORKLOADS else []
+        names += ["status"] if entry.template in ("Gadget", "Service") else []
+        names += ["key"] if entry.template in ("ConfigMap", "Secret") else []
         return names
 
-    def _one_edit(self, edit: str, one: Entry) -> None:
-        rng, edits, target = self.rng, self.pair.edits, one.placed(self.pair.name)
-        plain = [
-            choice for choice in choices_of(one.template) if not any(isinstance(step, int) for step in choice.path)
+    def _add_edit(self, edit: str, entry: Entry) -> None:
+        rng, edits, target = self.rng, self.pair.edits, entry.with_namespace(self.pair.name)
+        map_choices = [
+            choice for choice in list_choices(entry.template) if not any(isinstance(step, int) for step in choice.path)
         ]
-        choice = rng.choice(choices_of(one.template))
+        choice = rng.choice(list_choices(entry.template))
         value = rng.choice([value for value in choice.values if value is not ABSENT])
         match edit:
-            case "set" if choice in plain:
-                edits.append(Edit("merge", target, _nested(choice.path, value), rng.choice((UPDATER, HUMAN))))
+            case "set" if choice in map_choices:
+                edits.append(Edit("merge", target, _nested(choice.path, value), rng.choice((UPDATER, USER))))
             case "set":
                 edits.append(Edit("json", target, [_operation("add", choice.path, value)]))
             case "put":
                 edits.append(Edit("put", target, [list(choice.path), value]))
             case "take":
-                edits.append(Edit("apply", target, _applied(target, choice.path, value), TOOL))
+                edits.append(Edit("apply", target, _apply_patch(target, choice.path, value), TOOL))
             case "remove":
                 present = [
-                    each.path for each in choices_of(one.template) if at(target, each.path) not in (ABSENT, None)
+                    option.path
+                    for option in list_choices(entry.template)
+                    if get_field(target, option.path) not in (ABSENT, None)
                 ]
                 if present:
                     edits.append(Edit("json", target, [{"op": "remove", "path": pointer(rng.choice(present))}]))
@@ -415,24 +421,24 @@ class _Generator:
                 edits.append(Edit("strategic", target, {"spec": {"template": {"spec": {"containers": [container]}}}}))
             case "sidecar":
                 container = {"name": "sidecar", "image": "none"}
-                body = {"spec": {"template": {"spec": {"containers": [container]}}}}
-                edits.append(Edit("apply", target, body, TOOL))
+                payload = {"spec": {"template": {"spec": {"containers": [container]}}}}
+                edits.append(Edit("apply", target, payload, TOOL))
             case "status":
-                inside = (
-                    {"loadBalancer": {"ingress": [{"ip": "10.1.2.3"}]}} if one.template == "Service" else {"seen": 1}
+                status = (
+                    {"loadBalancer": {"ingress": [{"ip": "10.1.2.3"}]}} if entry.template == "Service" else {"seen": 1}
                 )
-                edits.append(Edit("status", target, {"status": inside}))
+                edits.append(Edit("status", target, {"status": status}))
             case "delete":
                 edits.append(Edit("delete", target))
             case "recreate":
                 changed = copy.deepcopy(target)
-                redraw(rng, one.template, changed, rng.randint(0, 2))
+                randomize_fields(rng, entry.template, changed, rng.randint(0, 2))
                 if rng.random() < 0.5:
                     changed["metadata"].setdefault("labels", {})["rendimiento.ai/addon"] = self.pair.name
                 edits += [Edit("delete", target), Edit("create", target, changed)]
             case "kubectl apply":
                 changed = copy.deepcopy(target)
-                redraw(rng, one.template, changed, 1)
+                randomize_fields(rng, entry.template, changed, 1)
                 edits.append(Edit("kubectl apply", target, changed, "kubectl"))
 
 
@@ -447,13 +453,13 @@ def _operation(operation: str, path: Path, value: Any) -> Object:
     return {"op": operation, "path": pointer(path), "value": value}
 
 
-def _applied(manifest: Object, path: Path, value: Any) -> Object:
+def _apply_patch(manifest: Object, path: Path, value: Any) -> Object:
     """Return the smallest apply patch that sets one field."""
     result = value
     for depth in range(len(path) - 1, -1, -1):
         step = path[depth]
         if isinstance(step, int):
-            item = at(manifest, path[: depth + 1])
+            item = get_field(manifest, path[: depth + 1])
             result = [{"name": item["name"], **result}]
         else:
             result = {step: result}

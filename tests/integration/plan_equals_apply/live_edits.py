@@ -12,10 +12,13 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client 
     MERGE_PATCH,
     Client,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import discover, path_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import (
+    build_api_path,
+    fetch_discovery,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.errors import ApiError
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import split_api_version
-from tests.integration.plan_equals_apply.generated_objects import Object, put
+from tests.integration.plan_equals_apply.generated_objects import Object, set_field
 from tests.integration.plan_equals_apply.generated_pairs import Creator, Edit
 from tests.support.kube import Kube, wait_until
 
@@ -24,15 +27,15 @@ _BACKGROUND = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy":
 
 
 class LiveEditor:
-    """Acts as every client other than the engine."""
+    """A simulation of all clients other than the engine."""
 
     def __init__(self, client: Client, kube: Kube) -> None:
         self._client = client
         self._kube = kube
-        self._discovery = discover(client)
+        self._discovery = fetch_discovery(client)
 
     def rediscover(self) -> None:
-        self._discovery = discover(self._client)
+        self._discovery = fetch_discovery(self._client)
 
     def create(self, creator: Creator, objects: Sequence[Object]) -> None:
         """Create objects, which must have explicit namespaces."""
@@ -47,56 +50,56 @@ class LiveEditor:
             case "kubectl create":
                 self._kube.create(*objects)
             case "post":
-                for each in objects:
-                    self._client.post(self._collection(each), each, query={"fieldManager": "installer"})
+                for manifest in objects:
+                    self._client.post(self._collection(manifest), manifest, query={"fieldManager": "installer"})
             case "apply":
-                for each in objects:
-                    self._client.apply(self._path(each), each, manager="other-tool")
+                for manifest in objects:
+                    self._client.apply(self._path(manifest), manifest, field_manager="other-tool")
             case _:
                 raise AssertionError(creator)
 
     def edit(self, edits: Iterable[Edit]) -> list[str]:
         """Make the edits in order. Return the rejected ones with their errors."""
         rejected = []
-        for each in edits:
+        for edit in edits:
             try:
-                self._edit(each)
+                self._edit(edit)
             except ApiError as error:
-                rejected.append(f"{each}: {error.message}")
+                rejected.append(f"{edit}: {error.message}")
         return rejected
 
     def _edit(self, edit: Edit) -> None:
         client, path, query = self._client, self._path(edit.manifest), {"fieldManager": edit.manager}
         match edit.verb:
             case "merge":
-                client.patch(path, edit.body, content_type=MERGE_PATCH, query=query)
+                client.patch(path, edit.payload, content_type=MERGE_PATCH, query=query)
             case "strategic":
-                client.patch(path, edit.body, content_type=_STRATEGIC_PATCH, query=query)
+                client.patch(path, edit.payload, content_type=_STRATEGIC_PATCH, query=query)
             case "json":
-                client.patch(path, edit.body, content_type=JSON_PATCH, query=query)
+                client.patch(path, edit.payload, content_type=JSON_PATCH, query=query)
             case "scale" | "status":
-                client.patch(f"{path}/{edit.verb}", edit.body, content_type=MERGE_PATCH, query=query)
+                client.patch(f"{path}/{edit.verb}", edit.payload, content_type=MERGE_PATCH, query=query)
             case "apply":
-                body = {**edit.body, "apiVersion": edit.manifest["apiVersion"], "kind": edit.manifest["kind"]}
-                body["metadata"] = {**body.get("metadata", {}), "name": edit.manifest["metadata"]["name"]}
-                client.patch(path, body, content_type=APPLY_PATCH, query={**query, "force": "true"})
+                manifest = {**edit.payload, "apiVersion": edit.manifest["apiVersion"], "kind": edit.manifest["kind"]}
+                manifest["metadata"] = {**manifest.get("metadata", {}), "name": edit.manifest["metadata"]["name"]}
+                client.patch(path, manifest, content_type=APPLY_PATCH, query={**query, "force": "true"})
             case "put":
                 live: dict[str, Any] = client.get(path).body
                 del live["metadata"]["resourceVersion"]
-                put(live, tuple(edit.body[0]), edit.body[1])
+                set_field(live, tuple(edit.payload[0]), edit.payload[1])
                 client.put(path, live, query=query)
             case "delete":
                 self._delete(path)
             case "create":
-                client.post(self._collection(edit.manifest), edit.body, query=query)
+                client.post(self._collection(edit.manifest), edit.payload, query=query)
             case "kubectl apply":
-                self._kube.kubectl("apply", "-f", "-", text=json.dumps(edit.body))
+                self._kube.kubectl("apply", "-f", "-", text=json.dumps(edit.payload))
 
     def _delete(self, path: str) -> None:
         """Delete an object and wait until it is gone, unless it has the test finalizer."""
 
         def is_done() -> bool:
-            live = self._client.find(path)
+            live = self._client.get_or_none(path)
             return live is None or "test.io/hold" in (live["metadata"].get("finalizers") or [])
 
         self._client.delete(path, _BACKGROUND)
@@ -112,4 +115,4 @@ class LiveEditor:
         group, version = split_api_version(manifest["apiVersion"])
         resource = self._discovery.find(group, version, manifest["kind"])
         assert resource is not None, f"{manifest['kind']} of {manifest['apiVersion']} is not served"
-        return path_of(resource, manifest["metadata"].get("namespace", ""), name)
+        return build_api_path(resource, manifest["metadata"].get("namespace", ""), name)

@@ -8,10 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.admission import AdmissionWebhook
 from tests.support.engine import Engine
 from tests.support.kube import Kube, KubeError, Object, wait_until
-from tests.support.objects import config_map, custom, custom_kind, deployment, service
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, deployment, service
 
 pytestmark = pytest.mark.long
 
@@ -20,7 +21,7 @@ ADMISSION = "admissionregistration.k8s.io/v1"
 
 
 def webhook_configuration(namespace: str, group: str, resource: str, client: Object | None = None) -> Object:
-    """Return a required webhook for one namespace, and named after it. By default, its Service does not exist."""
+    """Return a required webhook that matches one namespace and has its name. By default, its Service does not exist."""
     rule = {"apiGroups": [group], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE"], "resources": [resource]}
     webhook = {
         "name": f"{namespace}.{GROUP}",
@@ -50,13 +51,13 @@ def is_rejected(kube: Kube, namespace: str) -> bool:
 
 
 @contextmanager
-def deleted_afterwards(kube: Kube, *objects: Object) -> Iterator[None]:
+def delete_on_exit(kube: Kube, *objects: Object) -> Iterator[None]:
     try:
         yield
     finally:
-        for each in objects:
+        for manifest in objects:
             with suppress(KubeError):
-                kube.delete(each["kind"], each["metadata"]["name"])
+                kube.delete(manifest["kind"], manifest["metadata"]["name"])
 
 
 @pytest.mark.case("trap-14")
@@ -64,36 +65,36 @@ def test_applies_webhook_configuration_after_objects_it_would_reject(engine: Eng
     addon = "admission-order"
     webhook = webhook_configuration(addon, GROUP, "guards")
     webhook["webhooks"][0]["rules"][0]["operations"] = ["CREATE"]
-    resource = custom(GROUP, "Guard", "first", size=1)
+    resource = custom_resource(GROUP, "Guard", "first", size=1)
     resource["metadata"]["labels"] = {"guarded": "true"}
     server = service("webhook"), deployment("webhook")
-    engine.repository.addon(addon, webhook, resource, custom_kind(GROUP, "Guard"), *server)
+    engine.repository.addon(addon, webhook, resource, custom_resource_definition(GROUP, "Guard"), *server)
 
-    with deleted_afterwards(kube, webhook):
-        run = engine.sync().synced()
-        afterwards = engine.preview()
+    with delete_on_exit(kube, webhook):
+        run = engine.sync().assert_synced()
+        after_sync = engine.preview()
 
     written = [write.resource for write in run.requests.writes.on_objects if write.code < 300]
     earlier = written[: written.index("validatingwebhookconfigurations")]
     assert {"customresourcedefinitions", "guards", "services", "deployments"} <= set(earlier)
-    assert afterwards.counts(addon).keys() == {"unchanged"}
+    assert after_sync.counts(addon).keys() == {"unchanged"}
 
 
 @pytest.mark.case("trap-14")
 def test_retries_webhook_that_is_still_starting(engine: Engine, kube: Kube, tmp_path: Path) -> None:
     addon = "admission-retry"
     engine.repository.addon(addon, guarded("one", 1))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(addon, guarded("one", 2))
 
     with AdmissionWebhook(tmp_path, failures=2) as server:
         webhook = webhook_configuration(addon, "", "configmaps", server.client_config)
-        with deleted_afterwards(kube, webhook):
+        with delete_on_exit(kube, webhook):
             kube.create(webhook)
             wait_until(lambda: is_rejected(kube, addon), "the webhook is called")
             server.calls.clear()
             preview = engine.preview()
-            engine.sync().synced()
+            engine.sync().assert_synced()
 
     assert preview.counts(addon) == {"updated": 1, "unchanged": 1}
     assert kube.get("configmap", "one", addon)["data"] == {"size": "2"}
@@ -106,25 +107,26 @@ def test_retries_webhook_that_is_still_starting(engine: Engine, kube: Kube, tmp_
 def test_unreachable_webhook_is_reported_and_blocks_writes_until_removed(engine: Engine, kube: Kube) -> None:
     addon = "admission-unreachable"
     engine.repository.addon(addon, guarded("one", 1), config_map("other"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(addon, guarded("one", 2), config_map("other", data={"key": "changed"}))
     webhook = webhook_configuration(addon, "", "configmaps")
 
-    with deleted_afterwards(kube, webhook):
+    with delete_on_exit(kube, webhook):
         kube.create(webhook)
         wait_until(lambda: is_rejected(kube, addon), "the webhook is called")
         preview, run = engine.preview(), engine.sync()
 
     assert preview.counts(addon)["unknown"] == 1
     assert preview.phases[addon] != "Error", "the object may be valid"
-    assert f"ConfigMap {addon}/one" in preview.why(addon)
-    assert f"{addon}.{GROUP}" in preview.why(addon)
-    assert run.phases[addon] == "Error"
-    assert f"{addon}.{GROUP}" in run.why(addon)
+    assert preview[addon].codes == {f"ConfigMap {addon}/one": Code.CHECK_FAILED}
+    assert f"ConfigMap {addon}/one" in preview.message(addon)
+    assert f"{addon}.{GROUP}" in preview.message(addon)
+    assert (run.phases[addon], run.reason(addon)) == ("Error", Code.PREFLIGHT_FAILED)
+    assert f"{addon}.{GROUP}" in run.message(addon)
     assert not run.requests.writes.on_objects
 
     wait_until(lambda: not is_rejected(kube, addon), "the webhook is no longer called")
-    engine.sync().synced()
+    engine.sync().assert_synced()
     assert kube.get("configmap", "one", addon)["data"] == {"size": "2"}
 
 
@@ -143,16 +145,17 @@ def test_policy_denial_is_reported_for_denied_object(engine: Engine, kube: Kube)
         {"apiVersion": ADMISSION, "kind": kind, "metadata": {"name": name}, "spec": policy},
     ]
 
-    with deleted_afterwards(kube, *policies):
+    with delete_on_exit(kube, *policies):
         engine.repository.addon(addon, *policies, guarded("one", 2), guarded("two", 2))
-        engine.sync().synced()
+        engine.sync().assert_synced()
         wait_until(lambda: is_rejected(kube, addon), "the policy is enforced")
         engine.repository.addon(addon, *policies, guarded("one", 1), guarded("two", 3))
         preview, sync = engine.preview(), engine.sync()
 
     for run in (preview, sync):
         assert run.phases[addon] == "Error"
+        assert run[addon].codes[f"ConfigMap {addon}/one"] == Code.REJECTED
         for text in (f"ConfigMap {addon}/one", name, "size must be at least 2"):
-            assert text in run.why(addon)
+            assert text in run.message(addon)
     assert f"ConfigMap {addon}/two (update" in preview.output
     assert kube.get("configmap", "one", addon)["data"] == {"size": "2"}

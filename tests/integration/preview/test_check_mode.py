@@ -14,7 +14,7 @@ from types import ModuleType
 import pytest
 import yaml
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import LIMITS
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import AREA_SIZE_LIMITS
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
     addon_apply,
     addon_bootstrap,
@@ -29,7 +29,7 @@ from tests.support.audit import Audit, Requests
 from tests.support.chart_repository import ChartRepository
 from tests.support.engine import Engine, Result
 from tests.support.gitops import Repository, fingerprint
-from tests.support.identities import account, grant, log_in, rule
+from tests.support.identities import create_service_account_kubeconfig, grant, rule, service_account_user
 from tests.support.kube import Kube, Object, title
 from tests.support.objects import config_map, namespace, secret
 from tests.support.summary import Step
@@ -37,7 +37,7 @@ from tests.support.summary import Step
 pytestmark = pytest.mark.case("B67")
 
 NAMESPACE = "check-mode"
-ACTOR = account(NAMESPACE, "actor")
+SERVICE_ACCOUNT = service_account_user(NAMESPACE, "actor")
 UPDATED, ADOPTED, NEW, UNCHANGED, REMOVED, CHART = (
     f"{NAMESPACE}-{name}" for name in ("updated", "adopted", "new", "unchanged", "removed", "chart")
 )
@@ -52,18 +52,18 @@ def call_every_step(engine: Engine) -> Results:
     def call(module: ModuleType, **arguments: str) -> Result:
         result = engine.call(module, check=True, diff=True, **arguments)
         assert not result.get("failed"), result
-        results[Step.of(module.__name__, arguments)] = result
+        results[Step.from_call(module.__name__, arguments)] = result
         return result
 
-    opened = call(addon_definitions)
-    run = opened["run"]
+    started = call(addon_definitions)
+    run = started["run"]
     for module in (addon_render, addon_diff):
-        for name in opened["names"]:
+        for name in started["names"]:
             call(module, run=run, name=name)
-    for name in call(addon_status, run=run, state="queue")["converge"]:
+    for name in call(addon_status, run=run, state="queue")["reconcile"]:
         call(addon_status, run=run, name=name, state="begin")
-        if name in opened["removed"]:
-            call(addon_status, run=run, name=name, state="drop")
+        if name in started["removed"]:
+            call(addon_status, run=run, name=name, state="remove")
         else:
             call(addon_apply, run=run, name=name, stage="prerequisites")
             call(addon_apply, run=run, name=name, stage="all")
@@ -90,9 +90,9 @@ def diffs(results: Results, *steps: Step) -> set[str]:
 def snapshot(kube: Kube) -> dict[str, Object]:
     """Return this file's objects, except those that the controllers create in each namespace."""
     kinds = ("radd", "namespaces", "configmaps", "secrets", "jobs", "leases", "serviceaccounts")
-    objects = {title(each): each for kind in kinds for each in kube.list(kind)}
-    automatic = ("/kube-root-ca.crt", "/default")
-    return {name: each for name, each in objects.items() if NAMESPACE in name and not name.endswith(automatic)}
+    objects = {title(live): live for kind in kinds for live in kube.list(kind)}
+    automatic_suffixes = ("/kube-root-ca.crt", "/default")
+    return {name: live for name, live in objects.items() if NAMESPACE in name and not name.endswith(automatic_suffixes)}
 
 
 @contextmanager
@@ -102,7 +102,9 @@ def assert_nothing_written(kube: Kube, audit: Audit, *directories: Path) -> Iter
     yield
     # Filter by caller, so that impersonated requests count too.
     writes = Requests(
-        write for write in audit.since(mark).writes if write.caller == ACTOR or not write.caller.startswith("system:")
+        write
+        for write in audit.since(mark).writes
+        if write.caller == SERVICE_ACCOUNT or not write.caller.startswith("system:")
     )
     assert not writes, str(writes)
     assert snapshot(kube) == before
@@ -132,7 +134,7 @@ class Runs:
     impersonated: Results
     with_token: Results
     real: Results
-    afterwards: Results
+    after_sync: Results
     cache: Path
     token: str
 
@@ -170,7 +172,7 @@ def runs(
     temporary: list[Path],
 ) -> Runs:
     # The cache stores the version of a binary, but not that of a wrapper script.
-    engine = new_engine().using(helm=cluster.programs["helm"], kustomize=cluster.programs["kustomize"])
+    engine = new_engine().using(helm=cluster.binaries["helm"], kustomize=cluster.binaries["kustomize"])
     repository = engine.repository
 
     def check(**variables: object) -> Results:
@@ -178,25 +180,25 @@ def runs(
             return call_every_step(engine.using(**variables))
 
     kube.create(namespace(NAMESPACE))
-    kubeconfig = log_in(cluster, kube, NAMESPACE, "actor", engine.directory)
-    grant(kube, "check-mode-actor", ACTOR, [rule("*", "*", "*")])
+    kubeconfig = create_service_account_kubeconfig(cluster, kube, NAMESPACE, "actor", engine.directory)
+    grant(kube, "check-mode-actor", SERVICE_ACCOUNT, [rule("*", "*", "*")])
     objects = [config_map(name) for name in ("changes", "stays", "pruned")]
     objects.append(secret("login", data={"password": "swordfish-1"}))
     repository.addon(UPDATED, *objects, namespace=NAMESPACE, skipHooks=True)
     repository.addon(REMOVED, config_map("orphaned"), namespace=NAMESPACE)
     repository.addon(UNCHANGED, config_map("unchanged"), namespace=NAMESPACE)
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     commit_changes_of_every_type(repository, kube, charts)
-    first = check()
+    direct = check()
     # A URL makes the run clone the repository.
-    impersonated = check(impersonate=ACTOR, repo=f"file://{repository.path}")
+    impersonated = check(impersonate=SERVICE_ACCOUNT, repo=f"file://{repository.path}")
     with pytest.MonkeyPatch.context() as patch:
         patch.delenv("XDG_RUNTIME_DIR")
         with_token = check(kubeconfig=kubeconfig)
-    real = dict(engine.sync(diff=True).succeeded().results)
+    real = dict(engine.sync(diff=True).assert_succeeded().results)
     token = yaml.safe_load(kubeconfig.read_text())["users"][0]["user"]["token"]
-    return Runs(first, impersonated, with_token, real, check(), engine.directory / "cache", token)
+    return Runs(direct, impersonated, with_token, real, check(), engine.directory / "cache", token)
 
 
 def test_no_entry_point_writes_in_check_mode(runs: Runs) -> None:
@@ -205,31 +207,36 @@ def test_no_entry_point_writes_in_check_mode(runs: Runs) -> None:
     assert {(step.module, step.detail) for step in runs.check} == {
         *((module, "") for module in ("definitions", "render", "diff", "prune")),
         *(("apply", stage) for stage in ("prerequisites", "all")),
-        *(("status", state) for state in ("queue", "begin", "drop", "end Synced", "release", "summary")),
+        *(("status", state) for state in ("queue", "begin", "remove", "end Synced", "release", "summary")),
     }
 
 
 def test_check_mode_leaves_no_temporary_files(runs: Runs, temporary: list[Path]) -> None:
     """The fixture asserts that the directories are unchanged. This test proves that the runs used them."""
     runtime, fallback = temporary
-    checks = (runs.check, runs.impersonated, runs.with_token, runs.afterwards)
+    checks = (runs.check, runs.impersonated, runs.with_token, runs.after_sync)
     used = [Path(results[Step("definitions")]["run"]).parent for results in checks]
     assert used == [runtime, runtime, fallback, runtime]
 
 
 def test_cache_is_private_and_holds_no_credentials(runs: Runs) -> None:
-    assert {path.name for path in runs.cache.iterdir()} == {*LIMITS, "locks"}
+    assert {path.name for path in runs.cache.iterdir()} == {*AREA_SIZE_LIMITS, "locks"}
     assert runs.cache.stat().st_mode & 0o777 == 0o700
     contents = {path.relative_to(runs.cache): path.read_bytes() for path in runs.cache.rglob("*") if path.is_file()}
     assert not [path for path, content in contents.items() if runs.token.encode() in content]
     forms = (b"swordfish", base64.b64encode(b"swordfish"))
     with_secrets = {path.parts[0] for path, content in contents.items() if any(form in content for form in forms)}
-    assert with_secrets == {"renders"}
+    assert with_secrets == {"render_results"}
 
 
 @pytest.mark.parametrize("addon", [UPDATED, ADOPTED, NEW])
 def test_changed_in_check_mode_predicts_real_run(runs: Runs, addon: str) -> None:
-    for steps in ([Step("definitions")], apply_steps(addon), [Step("prune", addon)], [Step("status", REMOVED, "drop")]):
+    for steps in (
+        [Step("definitions")],
+        apply_steps(addon),
+        [Step("prune", addon)],
+        [Step("status", REMOVED, "remove")],
+    ):
         assert changed(runs.check, *steps) == changed(runs.real, *steps), steps
     # In check mode the role stops after these steps, so they must report every change.
     assert changed(runs.check, Step("diff", addon))
@@ -239,7 +246,7 @@ def test_changed_in_check_mode_predicts_real_run(runs: Runs, addon: str) -> None
 def test_synced_addon_reports_no_change(runs: Runs) -> None:
     for results in (runs.check, runs.real):
         assert not changed(results, Step("diff", UNCHANGED), *apply_steps(UNCHANGED), Step("prune", UNCHANGED))
-    assert not changed(runs.afterwards, *runs.afterwards)
+    assert not changed(runs.after_sync, *runs.after_sync)
 
 
 @pytest.mark.parametrize("addon", [UPDATED, ADOPTED])

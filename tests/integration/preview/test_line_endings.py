@@ -26,13 +26,13 @@ def test_committed_crlf_changes_generator_files_but_not_yaml(engine: Engine, kub
     repository.commit()
     # With this setting, a checkout would convert the line endings.
     repository.git("config", "core.autocrlf", "true")
-    engine.sync().synced()
+    engine.sync().assert_synced()
     assert kube.get("configmap", "generated", ADDON)["data"] == {"file.txt": "one\ntwo\n"}
 
     repository.git("config", "core.autocrlf", "false")
     repository.write(f"{ADDON}/manifest.yaml", MANIFEST.replace("\n", "\r\n"))
     repository.write(f"{ADDON}/file.txt", "one\r\ntwo\r\n")
-    preview, run = engine.preview(), engine.sync().synced()
+    preview, run = engine.preview(), engine.sync().assert_synced()
 
     assert preview.counts(ADDON) == {"updated": 1, "unchanged": 2}
     assert f"ConfigMap {ADDON}/manifest" not in preview.output

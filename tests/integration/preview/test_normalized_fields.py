@@ -12,14 +12,14 @@ import pytest
 from tests.support.chart_repository import write_chart
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object, wait_until
-from tests.support.objects import custom_kind, deployment
+from tests.support.objects import custom_resource_definition, deployment
 
 GROUP = "normalized.example.com"
 PLAIN, CHART = "normalized-plain", "normalized-chart"
 EMPTY_SECRETS = ("empty", "null-data", "no-data")
 FILLED = {"filled": base64.b64encode(b"swordfish-from-a-controller").decode()}
 
-each_source = pytest.mark.parametrize("addon", [PLAIN, CHART])
+for_each_source = pytest.mark.parametrize("addon", [PLAIN, CHART])
 
 
 def dropped_fields(name: str) -> Object:
@@ -118,9 +118,9 @@ def namespaced(**labels: str) -> list[Object]:
     ]
 
 
-def cluster_wide() -> list[Object]:
+def cluster_scoped() -> list[Object]:
     """Return a CRD as controller-gen writes it, and aggregated ClusterRoles."""
-    crd = custom_kind(GROUP, "Generated")
+    crd = custom_resource_definition(GROUP, "Generated")
     crd["metadata"]["creationTimestamp"] = None
     names = {"kind": "", "plural": ""}
     crd["status"] = {"acceptedNames": names, "conditions": [], "storedVersions": []}
@@ -154,11 +154,11 @@ class Runs:
 def runs(new_engine: Callable[[], Engine], kube: Kube) -> Runs:
     engine = new_engine()
     repository = engine.repository
-    templates = {f"templates/{number}.yaml": json.dumps(each) for number, each in enumerate(namespaced())}
+    templates = {f"templates/{number}.yaml": json.dumps(manifest) for number, manifest in enumerate(namespaced())}
     write_chart(repository.path, CHART, "1.0.0", templates)
     repository.define(CHART, wait=120)
-    repository.addon(PLAIN, *namespaced(), *cluster_wide(), wait=120)
-    engine.sync().synced()
+    repository.addon(PLAIN, *namespaced(), *cluster_scoped(), wait=120)
+    engine.sync().assert_synced()
 
     for addon in (PLAIN, CHART):
         for name in EMPTY_SECRETS:
@@ -166,10 +166,10 @@ def runs(new_engine: Callable[[], Engine], kube: Kube) -> Runs:
         kube.patch("deployment", "scaled", {"spec": {"replicas": 4}}, addon, subresource="scale", manager="kubectl")
     for name in ("normalized-without-rules", "normalized-empty-rules"):
         wait_for_rules(kube, name)
-    preview, sync = engine.preview().succeeded(), engine.sync().synced()
+    preview, sync = engine.preview().assert_succeeded(), engine.sync().assert_synced()
 
-    repository.addon(PLAIN, *namespaced(new="label"), *cluster_wide(), wait=0)
-    return Runs(preview, sync, engine.sync(only=[PLAIN]).synced())
+    repository.addon(PLAIN, *namespaced(new="label"), *cluster_scoped(), wait=0)
+    return Runs(preview, sync, engine.sync(only=[PLAIN]).assert_synced())
 
 
 def wait_for_rules(kube: Kube, role: str) -> None:
@@ -181,13 +181,13 @@ def test_second_sync_writes_no_object(runs: Runs) -> None:
 
 
 @pytest.mark.case("trap-33")
-@each_source
+@for_each_source
 def test_dropped_and_defaulted_values_cause_no_diff(runs: Runs, addon: str) -> None:
     runs.assert_unchanged(addon, f"Deployment {addon}/dropped")
 
 
 @pytest.mark.case("trap-34")
-@each_source
+@for_each_source
 def test_quantities_and_string_data_cause_no_diff(runs: Runs, kube: Kube, addon: str) -> None:
     titles = f"Deployment {addon}/quantities", f"ResourceQuota {addon}/quota", f"Secret {addon}/string-data"
     runs.assert_unchanged(addon, *titles)
@@ -200,7 +200,7 @@ def test_generated_crd_status_causes_no_diff(runs: Runs) -> None:
 
 
 @pytest.mark.case("trap-35")
-@each_source
+@for_each_source
 def test_keeps_secret_data_filled_in_by_controller(runs: Runs, kube: Kube, addon: str) -> None:
     runs.assert_unchanged(addon, *(f"Secret {addon}/{name}" for name in EMPTY_SECRETS))
     for name in EMPTY_SECRETS:
@@ -216,7 +216,7 @@ def test_keeps_filled_in_data_when_secret_is_updated(runs: Runs, kube: Kube) -> 
 
 
 @pytest.mark.case("trap-36")
-@each_source
+@for_each_source
 def test_keeps_replicas_that_source_omits(runs: Runs, kube: Kube, addon: str) -> None:
     runs.assert_unchanged(addon, f"HorizontalPodAutoscaler {addon}/scaled", f"Deployment {addon}/scaled")
     assert kube.get("deployment", "scaled", addon)["spec"]["replicas"] == 4
@@ -230,7 +230,7 @@ def test_keeps_aggregated_cluster_role_rules(runs: Runs, kube: Kube, name: str) 
 
 
 @pytest.mark.case("trap-37")
-@each_source
+@for_each_source
 def test_keeps_both_protocols_of_one_port(runs: Runs, kube: Kube, addon: str) -> None:
     runs.assert_unchanged(addon, f"Deployment {addon}/protocols", f"Service {addon}/protocols")
     [container] = kube.get("deployment", "protocols", addon)["spec"]["template"]["spec"]["containers"]

@@ -7,9 +7,10 @@ from contextlib import contextmanager
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.engine import Engine
 from tests.support.kube import Kube, conditions, wait_until
-from tests.support.objects import config_map, custom, custom_kind
+from tests.support.objects import config_map, custom_resource, custom_resource_definition
 
 MISSING_SERVICE = {"name": "missing", "namespace": "default"}
 
@@ -22,9 +23,9 @@ def is_stale(kube: Kube, group: str) -> bool:
     """Return True if discovery marks the group as not responding."""
     accept = {"Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}
     groups = [
-        each for each in kube.request("GET", "/apis", headers=accept)["items"] if each["metadata"]["name"] == group
+        entry for entry in kube.request("GET", "/apis", headers=accept)["items"] if entry["metadata"]["name"] == group
     ]
-    return any(version.get("freshness") == "Stale" for each in groups for version in each["versions"])
+    return any(version.get("freshness") == "Stale" for entry in groups for version in entry["versions"])
 
 
 @contextmanager
@@ -48,11 +49,11 @@ def unavailable(kube: Kube, group: str) -> Iterator[None]:
 @pytest.mark.case("trap-16")
 def test_objects_of_unavailable_api_are_unknown_and_pruned_only_after_it_recovers(engine: Engine, kube: Kube) -> None:
     group, keeping, removing = "unavailable.previews.example.com", "outage-keeping", "outage-removing"
-    kube.create(custom_kind(group, "Metric"))
+    kube.create(custom_resource_definition(group, "Metric"))
     wait_until(lambda: is_available(kube, group) and kube.serves(f"metrics.{group}"), f"{group} is available")
     for addon in (keeping, removing):
-        engine.repository.addon(addon, custom(group, "Metric", "one", size=1), config_map("other"))
-    engine.sync().synced()
+        engine.repository.addon(addon, custom_resource(group, "Metric", "one", size=1), config_map("other"))
+    engine.sync().assert_synced()
     engine.repository.addon(removing, config_map("other"))
 
     with unavailable(kube, group):
@@ -60,10 +61,11 @@ def test_objects_of_unavailable_api_are_unknown_and_pruned_only_after_it_recover
 
     assert preview.counts(keeping)["unknown"] > 0
     assert preview.counts(keeping).keys() <= {"unknown", "unchanged", "kept"}
-    assert f"API group {group} does not answer" in preview.why(keeping)
+    assert preview[keeping].codes[f"Metric {keeping}/one"] == Code.API_GROUP_UNAVAILABLE
+    assert group in preview.message(keeping)
     [kept] = preview.addons[removing]["kept_objects"]
-    assert kept.startswith(f"Metric {removing}/one: ")
-    assert f"API group {group} does not answer" in kept
+    assert (kept["object"], kept["reason"]) == (f"Metric {removing}/one", Code.API_GROUP_UNAVAILABLE)
+    assert group in kept["message"]
     assert not [
         write for write in run.requests.writes.on_objects if write.resource == "metrics" or write.verb == "delete"
     ]
@@ -71,6 +73,6 @@ def test_objects_of_unavailable_api_are_unknown_and_pruned_only_after_it_recover
         assert f"Metric {addon}/one" in kube.inventory(addon)
         assert kube.find(f"metrics.{group}", "one", addon)
 
-    engine.sync().synced()
+    engine.sync().assert_synced()
     assert kube.find(f"metrics.{group}", "one", removing) is None
     assert kube.find(f"metrics.{group}", "one", keeping)

@@ -36,7 +36,8 @@ def is_intact(kube: Kube, kind: str, name: str, namespace: str | None = None) ->
 
 def deletions(run: Run) -> list[str]:
     """Return the run's delete requests as `resource/name`, in the order of the responses."""
-    return [f"{each.resource}/{each.name}" for each in run.requests.writes.on_objects if each.verb == "delete"]
+    writes = run.requests.writes.on_objects
+    return [f"{request.resource}/{request.name}" for request in writes if request.verb == "delete"]
 
 
 def owner_reference(owner: Object, **fields: Any) -> Object:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.prune.deletion import (
     FINALIZER,
     add_finalizer,
@@ -15,9 +16,16 @@ from tests.integration.prune.deletion import (
     with_timeouts,
 )
 from tests.support.engine import Engine
-from tests.support.identities import RBAC
+from tests.support.identities import RBAC_GROUP
 from tests.support.kube import Kube, KubeError, Object, conditions, wait_until
-from tests.support.objects import config_map, custom, custom_kind, deployment, namespace, service
+from tests.support.objects import (
+    config_map,
+    custom_resource,
+    custom_resource_definition,
+    deployment,
+    namespace,
+    service,
+)
 
 ADMISSION = "admissionregistration.k8s.io/v1"
 STAYS = config_map("stays")
@@ -25,7 +33,7 @@ STAYS = config_map("stays")
 
 def operator(name: str) -> list[Object]:
     """Return a Deployment with its RBAC objects, Service and webhook. The webhook matches no request."""
-    place = {"name": "operator", "namespace": name}
+    metadata = {"name": "operator", "namespace": name}
     workload = deployment("operator", name)
     workload["spec"]["template"]["spec"]["serviceAccountName"] = "operator"
     rule = {"apiGroups": ["nothing.example.com"], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["no"]}
@@ -33,19 +41,19 @@ def operator(name: str) -> list[Object]:
         "name": f"{name}.example.com",
         "admissionReviewVersions": ["v1"],
         "sideEffects": "None",
-        "clientConfig": {"service": {**place, "port": 443}},
+        "clientConfig": {"service": {**metadata, "port": 443}},
         "rules": [rule],
         "failurePolicy": "Ignore",
     }
     return [
-        {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": place},
-        {"apiVersion": f"{RBAC}/v1", "kind": "Role", "metadata": place, "rules": []},
+        {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata},
+        {"apiVersion": f"{RBAC_GROUP}/v1", "kind": "Role", "metadata": metadata, "rules": []},
         {
-            "apiVersion": f"{RBAC}/v1",
+            "apiVersion": f"{RBAC_GROUP}/v1",
             "kind": "RoleBinding",
-            "metadata": place,
-            "roleRef": {"apiGroup": RBAC, "kind": "Role", "name": "operator"},
-            "subjects": [{"kind": "ServiceAccount", **place}],
+            "metadata": metadata,
+            "roleRef": {"apiGroup": RBAC_GROUP, "kind": "Role", "name": "operator"},
+            "subjects": [{"kind": "ServiceAccount", **metadata}],
         },
         workload,
         service("operator", name, port=443),
@@ -61,33 +69,34 @@ def operator(name: str) -> list[Object]:
 def test_operator_is_pruned_only_after_its_custom_resource_is_finalized(engine: Engine, kube: Kube) -> None:
     name, group = "prune-order", "prune-order.example.com"
     database = f"Database {name}/orders"
-    kube.create(custom_kind(group, "Database"))
+    kube.create(custom_resource_definition(group, "Database"))
     wait_until(lambda: kube.serves(f"databases.{group}"), "the CRD is served")
-    objects = custom(group, "Database", "orders"), *operator(name), config_map("unrelated")
+    objects = custom_resource(group, "Database", "orders"), *operator(name), config_map("unrelated")
     engine.repository.addon(name, STAYS, *objects, wait=60)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     add_finalizer(kube, f"databases.{group}", "orders", name)
     engine.repository.addon(name, STAYS, wait=60)
-    impatient = with_timeouts(engine, deletion=1.5, repeated_deletion=0.1)
+    short_timeouts = with_timeouts(engine, deletion=1.5, repeated_deletion=0.1)
 
-    blocked = impatient.sync()
+    blocked = short_timeouts.sync()
 
-    assert f"{database}: is still there " in blocked[name].failure
-    assert f"waits for finalizers {FINALIZER}. Not tried yet, because they come after those: " in blocked[name].failure
+    assert blocked.reason(name) == Code.PRUNE_FAILED
+    assert f"{database}: the object is still being deleted" in blocked[name].error
+    assert f"(finalizers: {FINALIZER}). Deletion not attempted: " in blocked[name].error
     first, *others = deletions(blocked)
     assert first == f"validatingwebhookconfigurations/{name}"
     assert sorted(others) == ["configmaps/unrelated", "databases/orders"]
     states = kube.inventory(name)
     assert (states[database], states[f"Deployment {name}/operator"]) == ("pruning", "applied")
 
-    still_blocked = impatient.sync()
+    still_blocked = short_timeouts.sync()
 
     assert still_blocked[name].actions[database] == "prune"
-    assert FINALIZER in still_blocked[name].failure
+    assert FINALIZER in still_blocked[name].error
     assert not deletions(still_blocked), "an object is deleted only once"
 
     remove_finalizers(kube, f"databases.{group}", "orders", name)
-    order = [each.partition("/")[0] for each in deletions(engine.sync().synced())]
+    order = [deletion.partition("/")[0] for deletion in deletions(engine.sync().assert_synced())]
 
     assert order.index("deployments") < order.index("rolebindings") < order.index("roles")
     assert order.index("deployments") < order.index("serviceaccounts")
@@ -96,7 +105,7 @@ def test_operator_is_pruned_only_after_its_custom_resource_is_finalized(engine: 
 
 @pytest.fixture
 def api_group(kube: Kube) -> Iterator[str]:
-    """The group of an APIService. It is always removed, because an unavailable one blocks all namespace deletions."""
+    """Yield an API group, then delete its APIService, which blocks all namespace deletions while unavailable."""
     group = "prune-api.example.com"
     yield group
     if kube.find("apiservice", f"v1.{group}"):
@@ -108,13 +117,13 @@ def test_unavailable_api_service_is_pruned_before_its_backend(engine: Engine, ku
     name, api = "prune-api", f"v1.{api_group}"
     backend = deployment("backend", replicas=0), service("backend")
     engine.repository.addon(name, STAYS, api_service(api_group), *backend)
-    with_timeouts(engine, crd_served=0).sync().synced()
+    with_timeouts(engine, crd_served=0).sync().assert_synced()
     spec = {"service": {"name": "backend", "namespace": name}, "insecureSkipTLSVerify": True}
     kube.patch("apiservice", api, {"spec": spec})
     wait_until(lambda: conditions(kube.get("apiservice", api)).get("Available") == "False", "the API is unavailable")
     engine.repository.addon(name, STAYS)
 
-    first, *others = deletions(engine.sync().synced())
+    first, *others = deletions(engine.sync().assert_synced())
 
     assert (first, sorted(others)) == (f"apiservices/{api}", ["deployments/backend", "services/backend"])
     assert kube.find("apiservice", api) is None
@@ -129,10 +138,10 @@ def deletion_policy(name: str) -> list[Object]:
         "validations": [{"expression": "false", "message": "this object must not be deleted"}],
     }
     binding = {"policyName": name, "validationActions": ["Deny"]}
-    head = {"apiVersion": ADMISSION, "metadata": {"name": name}}
+    common = {"apiVersion": ADMISSION, "metadata": {"name": name}}
     return [
-        {**head, "kind": "ValidatingAdmissionPolicy", "spec": policy},
-        {**head, "kind": "ValidatingAdmissionPolicyBinding", "spec": binding},
+        {**common, "kind": "ValidatingAdmissionPolicy", "spec": policy},
+        {**common, "kind": "ValidatingAdmissionPolicyBinding", "spec": binding},
     ]
 
 
@@ -148,7 +157,7 @@ def test_denied_deletion_does_not_block_others_and_is_retried(engine: Engine, ku
 
     kube.create(*deletion_policy(name))
     engine.repository.addon(name, STAYS, config_map("a"), config_map("b", labels={name: "true"}), config_map("c"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     wait_until(is_denied, "the policy is enforced")
     engine.repository.addon(name, STAYS)
 
@@ -157,21 +166,22 @@ def test_denied_deletion_does_not_block_others_and_is_retried(engine: Engine, ku
     kube.delete("validatingadmissionpolicy", name)
 
     assert denied.phases == {name: "Error"}
-    assert f"ConfigMap {name}/b" in denied[name].failure
-    assert "this object must not be deleted" in denied[name].failure
+    assert denied.reason(name) == Code.PRUNE_FAILED
+    assert f"ConfigMap {name}/b" in denied[name].error
+    assert "this object must not be deleted" in denied[name].error
     assert denied[name].pruned == [f"ConfigMap {name}/a", f"ConfigMap {name}/c"]
     assert kube.inventory(name).keys() == {f"ConfigMap {name}/b", f"ConfigMap {name}/stays", f"Namespace {name}"}
 
     wait_until(lambda: not is_denied(), "the policy is no longer enforced")
 
-    assert engine.sync().synced()[name].pruned == [f"ConfigMap {name}/b"]
+    assert engine.sync().assert_synced()[name].pruned == [f"ConfigMap {name}/b"]
 
 
 @pytest.mark.long
 def test_object_recreated_by_its_controller_counts_as_pruned(engine: Engine, kube: Kube) -> None:
     name = "prune-controller"
     engine.repository.addon(name, STAYS, config_map("goes", finalizers=[FINALIZER]))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(name, STAYS)
 
     def recreate(_line: str) -> None:
@@ -180,7 +190,7 @@ def test_object_recreated_by_its_controller_counts_as_pruned(engine: Engine, kub
             kube.create(config_map("goes", name))
 
     # The slow polling makes the run see the new object instead of the gap before it.
-    run = with_timeouts(engine, progress=0, deletion_poll=0.3).sync(on_progress=recreate).synced()
+    run = with_timeouts(engine, progress=0, deletion_poll=0.3).sync(on_progress=recreate).assert_synced()
 
     assert run[name].pruned == [f"ConfigMap {name}/goes"]
     assert not kube.get("configmap", "goes", name)["metadata"].keys() & {"labels", "deletionTimestamp"}
@@ -192,17 +202,19 @@ def test_waits_for_object_in_terminating_namespace_without_deleting_it(engine: E
     name, terminating = "prune-elsewhere", "prune-elsewhere-terminating"
     kube.create(namespace(terminating))
     engine.repository.addon(name, STAYS, config_map("held", terminating, finalizers=[FINALIZER]))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     kube.delete("namespace", terminating, wait=False)
     engine.repository.addon(name, STAYS)
 
     for _ in range(2):
         run = with_timeouts(engine, deletion=1.5, repeated_deletion=0.1).sync()
-        assert f"deleted with namespace {terminating}; waits for finalizers {FINALIZER}" in run[name].failure
+        assert run.reason(name) == Code.PRUNE_FAILED
+        assert f"with namespace {terminating}" in run[name].error
+        assert FINALIZER in run[name].error
         assert not run.requests.writes.on_objects
 
     remove_finalizers(kube, "configmap", "held", terminating)
     wait_until(lambda: kube.find("namespace", terminating) is None, "the namespace is gone")
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert f"ConfigMap {terminating}/held" not in kube.inventory(name)

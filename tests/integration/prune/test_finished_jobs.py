@@ -4,23 +4,24 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.support.engine import Engine, Run
-from tests.support.hook_objects import work
+from tests.support.hook_objects import hook_job
 from tests.support.kube import Kube, Object, wait_until
 from tests.support.objects import config_map, job
 
 
 def expiring_job(name: str, outcome: str = "", image: str = "none") -> Object:
-    return work(name, outcome, pod={"containers": [{"name": "main", "image": image}]}, ttlSecondsAfterFinished=0)
+    return hook_job(name, outcome, pod={"containers": [{"name": "main", "image": image}]}, ttlSecondsAfterFinished=0)
 
 
 def created_jobs(run: Run) -> list[str]:
-    return sorted(each.name for each in run.requests.writes if each.resource == "jobs" and each.code == 201)
+    return sorted(write.name for write in run.requests.writes if write.resource == "jobs" and write.code == 201)
 
 
 def wait_for_jobs(kube: Kube, namespace: str, *remaining: str) -> None:
     def names() -> tuple[str, ...]:
-        return tuple(each["metadata"]["name"] for each in kube.list("jobs", namespace=namespace))
+        return tuple(live["metadata"]["name"] for live in kube.list("jobs", namespace=namespace))
 
     wait_until(lambda: names() == remaining, "the finished Jobs are deleted")
 
@@ -30,19 +31,19 @@ def test_expired_job_runs_again_only_if_it_changed(engine: Engine, kube: Kube) -
     name = "prune-jobs"
     unchanged = expiring_job("once"), job("lasting")
     engine.repository.addon(name, *unchanged, expiring_job("changing"), wait=60)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     wait_for_jobs(kube, name, "lasting")
 
     engine.repository.addon(name, *unchanged, expiring_job("changing"), config_map("new"), wait=60)
-    other_change = engine.sync().synced()
+    other_change = engine.sync().assert_synced()
     engine.repository.addon(name, *unchanged, expiring_job("changing", image="other"), config_map("new"), wait=60)
-    job_change = engine.sync().synced()
+    job_change = engine.sync().assert_synced()
 
     assert (created_jobs(other_change), created_jobs(job_change)) == ([], ["changing"])
     for run in (other_change, job_change):
         item = run[name].item(f"Job {name}/once")
         assert (item.action, item.verdict) == ("unchanged", "verified")
-        assert item.reason == "has run, and is gone since its time ended"
+        assert item.code == Code.JOB_COMPLETED
         assert run[name].actions[f"Job {name}/lasting"] == "unchanged"
     assert job_change[name].actions[f"Job {name}/changing"] == "create"
     assert kube.inventory(name)[f"Job {name}/once"] == "applied"
@@ -62,8 +63,9 @@ def test_expired_job_that_failed_runs_again_without_the_successful_one(engine: E
 
         assert created_jobs(run) == expected
         assert run.phases == {name: "Error"}
-        assert f"Job {name}/fails (Job has reached the specified backoff limit" in run.why(name)
-        assert f"Job {name}/works" not in run.why(name)
+        assert run.reason(name) == Code.NOT_READY
+        assert f"Job {name}/fails (Job has reached the specified backoff limit" in run.message(name)
+        assert f"Job {name}/works" not in run.message(name)
 
 
 @pytest.mark.long

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from tests.support.engine import Engine
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
+from tests.support.engine import AddonRun, Engine
 from tests.support.kube import Kube
 from tests.support.objects import config_map
 
@@ -14,32 +15,39 @@ POLICIES = {
 }
 
 
+def kept_reasons(run: AddonRun) -> dict[str, Reason]:
+    return {str(item.key): item.reason for item in run.result.kept}
+
+
 def test_keep_policy_set_on_live_object_before_or_after_planning_prevents_pruning(engine: Engine, kube: Kube) -> None:
     name = "apply-live-keep-policies"
 
     def protect(prefix: str) -> None:
-        for tool, (where, key, value) in POLICIES.items():
-            (kube.label if where == "label" else kube.annotate)("configmap", f"{prefix}-{tool}", {key: value}, name)
+        for tool, (field, key, value) in POLICIES.items():
+            (kube.label if field == "label" else kube.annotate)("configmap", f"{prefix}-{tool}", {key: value}, name)
 
-    def reasons(prefix: str) -> dict[str, str]:
-        return {f"ConfigMap {name}/{prefix}-{tool}": "{} {}: {}".format(*policy) for tool, policy in POLICIES.items()}
+    def reasons(prefix: str) -> dict[str, Reason]:
+        return {
+            f"ConfigMap {name}/{prefix}-{tool}": Reason(Code.KEEP_POLICY, policy=f"{field} {key}: {value}")
+            for tool, (field, key, value) in POLICIES.items()
+        }
 
     protected = [f"{prefix}-{tool}" for prefix in ("before", "after") for tool in POLICIES]
     engine.repository.addon(name, *map(config_map, ["stays", "goes", *protected]))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     protect("before")
     engine.repository.addon(name, config_map("stays"))
 
     preview = engine.preview()[name]
-    run = engine.sync(meanwhile=lambda: protect("after"))[name]
-    again = engine.sync().synced()[name]
+    run = engine.sync(after_planning=lambda: protect("after"))[name]
+    again = engine.sync().assert_synced()[name]
 
-    assert preview.kept == reasons("before")
+    assert kept_reasons(preview) == reasons("before")
     assert {preview.actions[title] for title in reasons("after")} == {"prune"}
-    assert reasons("before").items() <= run.kept.items()
+    assert reasons("before").items() <= kept_reasons(run).items()
     assert run.pruned == [f"ConfigMap {name}/goes"]
-    assert again.kept == reasons("before") | reasons("after")
+    assert kept_reasons(again) == reasons("before") | reasons("after")
     inventory = kube.inventory(name)
-    for each in protected:
-        assert inventory[f"ConfigMap {name}/{each}"] == "retained"
-        assert kube.find("configmap", each, name)
+    for object_name in protected:
+        assert inventory[f"ConfigMap {name}/{object_name}"] == "retained"
+        assert kube.find("configmap", object_name, name)

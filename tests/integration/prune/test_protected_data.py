@@ -8,10 +8,19 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from tests.integration.prune.deletion import deletions, is_intact, owner_reference
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom, custom_kind, deployment, namespace, volume, volume_claim
+from tests.support.objects import (
+    config_map,
+    custom_resource,
+    custom_resource_definition,
+    deployment,
+    namespace,
+    persistent_volume,
+    persistent_volume_claim,
+)
 
 NAME = "prune-data"
 GROUP = "prune-data.example.com"
@@ -43,63 +52,71 @@ class Removal:
     preview: Run
     sync: Run
 
-    def reason(self, title: str) -> str:
+    def reason(self, title: str) -> Reason:
         """Return the reason for keeping an object, on which the preview and the sync must agree."""
         assert self.preview[NAME].actions[title] == "keep"
-        assert self.preview[NAME].kept[title] == self.sync[NAME].kept[title]
-        return self.sync[NAME].kept[title]
+        [reason] = [item.reason for item in self.sync[NAME].result.kept if str(item.key) == title]
+        assert self.preview[NAME].item(title).reason == reason
+        return reason
 
 
 @pytest.fixture(scope="module")
 def removal(new_engine: Callable[[], Engine], kube: Kube) -> Removal:
     engine = new_engine()
-    reserved = volume(f"{NAME}-store")
+    reserved = persistent_volume(f"{NAME}-store")
     reserved["spec"]["claimRef"] = {"namespace": NAME, "name": "data-store-0"}
     kube.create(reserved)
     engine.repository.addon(
         NAME,
         config_map("stays"),
-        *(volume(NAME), volume_claim("disk", volume=NAME), namespace(f"{NAME}-extra"), custom_kind(GROUP, "Database")),
+        *(
+            persistent_volume(NAME),
+            persistent_volume_claim("disk", volume=NAME),
+            namespace(f"{NAME}-extra"),
+            custom_resource_definition(GROUP, "Database"),
+        ),
         config_map("policy", annotations={"helm.sh/resource-policy": "keep"}),
         stateful_set("store", replicas=1),
         stateful_set("cascading", replicas=0, persistentVolumeClaimRetentionPolicy={"whenDeleted": "Delete"}),
-        *(custom(GROUP, "Database", name) for name in ("owner", "indirect-owner", "plain")),
+        *(custom_resource(GROUP, "Database", name) for name in ("owner", "indirect-owner", "plain")),
         *(config_map("owner"), deployment("owner", replicas=0), config_map("plain")),
         wait=60,
     )
-    engine.sync().synced()
-    kube.create(custom(GROUP, "Database", "foreign", "default", size=7))
+    engine.sync().assert_synced()
+    kube.create(custom_resource(GROUP, "Database", "foreign", "default", size=7))
     for kind in (CRD, "configmap", "deployment"):
-        create_dependent(kube, volume_claim(f"of-{kind.partition('.')[0]}", volume="none"), kind, "owner")
+        create_dependent(kube, persistent_volume_claim(f"of-{kind.partition('.')[0]}", volume="none"), kind, "owner")
     create_dependent(kube, config_map("between"), CRD, "indirect-owner")
-    create_dependent(kube, volume_claim("indirect", volume="none"), "configmap", "between")
+    create_dependent(kube, persistent_volume_claim("indirect", volume="none"), "configmap", "between")
     engine.repository.addon(NAME, config_map("stays"), wait=60)
-    return Removal(engine, engine.preview(), engine.sync().synced())
+    return Removal(engine, engine.preview(), engine.sync().assert_synced())
 
 
 @pytest.mark.case("B41")
 def test_prunes_only_objects_without_data(removal: Removal) -> None:
     assert sorted(deletions(removal.sync)) == ["configmaps/plain", "databases/plain", "statefulsets/store"]
     assert removal.sync.counts(NAME) == removal.preview.counts(NAME) == {"unchanged": 2, "pruned": 3, "kept": 10}
-    assert removal.preview[NAME].item(f"Database {NAME}/plain").cascade == "Background"
+    assert removal.preview[NAME].item(f"Database {NAME}/plain").propagation_policy == "Background"
 
 
 @pytest.mark.case("trap-24", "trap-25", "B41")
 def test_keeps_protected_kinds(removal: Removal, kube: Kube) -> None:
-    for kind, name, place in (
+    for kind, name, object_namespace in (
         ("CustomResourceDefinition", CRD, ""),
         ("Namespace", f"{NAME}-extra", ""),
         ("PersistentVolume", NAME, ""),
         ("PersistentVolumeClaim", "disk", NAME),
     ):
-        assert "protected kind" in removal.reason(f"{kind} {place}/{name}" if place else f"{kind} {name}")
-        assert is_intact(kube, kind, name, place)
+        title = f"{kind} {object_namespace}/{name}" if object_namespace else f"{kind} {name}"
+        assert removal.reason(title).code == Code.PROTECTED_KIND
+        assert is_intact(kube, kind, name, object_namespace)
     assert kube.get("pvc", "disk", NAME)["status"]["phase"] == "Bound"
     assert kube.get(CRD, "foreign", "default")["spec"] == {"size": 7}
 
 
 def test_keeps_object_with_keep_policy(removal: Removal, kube: Kube) -> None:
-    assert removal.reason(f"ConfigMap {NAME}/policy") == "annotation helm.sh/resource-policy: keep"
+    expected = Reason(Code.KEEP_POLICY, policy="annotation helm.sh/resource-policy: keep")
+    assert removal.reason(f"ConfigMap {NAME}/policy") == expected
     assert is_intact(kube, "configmap", "policy", NAME)
 
 
@@ -111,7 +128,7 @@ def test_pruned_stateful_set_leaves_its_pvcs(removal: Removal, kube: Kube) -> No
 
 
 def test_keeps_stateful_set_whose_retention_policy_deletes_pvcs(removal: Removal, kube: Kube) -> None:
-    assert removal.reason(f"StatefulSet {NAME}/cascading").startswith("its PersistentVolumeClaims would go with it")
+    assert removal.reason(f"StatefulSet {NAME}/cascading").code == Code.PVC_RETENTION_POLICY
     assert is_intact(kube, "statefulset", "cascading", NAME)
 
 
@@ -125,7 +142,7 @@ def test_keeps_stateful_set_whose_retention_policy_deletes_pvcs(removal: Removal
     ],
 )
 def test_keeps_owner_of_pvc(removal: Removal, kube: Kube, kind: str, name: str, pvc: str) -> None:
-    expected = f"PersistentVolumeClaim {NAME}/{pvc} would go with it: it is its owner"
+    expected = Reason(Code.CASCADES_TO_PROTECTED, object=f"PersistentVolumeClaim {NAME}/{pvc}")
     assert removal.reason(f"{kind} {NAME}/{name}") == expected
     assert is_intact(kube, "pvc", pvc, NAME)
 
@@ -134,9 +151,9 @@ def test_keeps_owner_of_pvc(removal: Removal, kube: Kube, kind: str, name: str, 
 def test_kept_objects_stay_in_inventory_and_are_reported_by_later_runs(removal: Removal, kube: Kube) -> None:
     before = kube.addon(NAME)
 
-    later = removal.engine.sync().synced()
+    later = removal.engine.sync().assert_synced()
 
-    assert later[NAME].kept == removal.sync[NAME].kept
+    assert later[NAME].result.kept == removal.sync[NAME].result.kept
     assert {title for title, state in kube.inventory(NAME).items() if state == "retained"} == later[NAME].kept.keys()
     assert later.counts(NAME) == {"unchanged": 2, "kept": 10}
     assert kube.addon(NAME) == before

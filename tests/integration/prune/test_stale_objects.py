@@ -4,24 +4,30 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.prune.deletion import LABEL, deletions, is_intact, owner_reference
 from tests.support.engine import Engine, stop_after_apply
-from tests.support.identities import RBAC, account, grant, rule
+from tests.support.identities import RBAC_GROUP, grant, rule, service_account_user
 from tests.support.kube import Kube, Object
 from tests.support.objects import config_map, deployment, job, namespace, secret, service
 
 STAYS = config_map("stays")
 
 
+def kept_entry(title: str, code: Code) -> dict[str, str]:
+    """Return a kept object as the summary and `addon_prune` report it."""
+    return {"object": title, "reason": code, "message": code.template}
+
+
 @pytest.mark.case("B42", "B45")
 def test_previews_and_prunes_objects_removed_from_source(engine: Engine, kube: Kube) -> None:
     name, other = "prune-basic", "prune-basic-other"
     kube.create(namespace(other), config_map("goes", "default", labels={LABEL: name}))
-    role = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": "prune:reader"}, "rules": []}
+    role = {"apiVersion": f"{RBAC_GROUP}/v1", "kind": "ClusterRole", "metadata": {"name": "prune:reader"}, "rules": []}
     engine.repository.addon(name, STAYS, config_map("goes", other), deployment("goes"), job("goes"), role)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(name, STAYS)
-    cascades = {
+    policies = {
         "ClusterRole prune:reader": "Background",
         f"ConfigMap {other}/goes": "Background",
         f"Deployment {name}/goes": "Foreground",
@@ -30,14 +36,14 @@ def test_previews_and_prunes_objects_removed_from_source(engine: Engine, kube: K
 
     preview = engine.preview()
 
-    assert {str(item.key): item.cascade for item in preview[name].plan.with_action("prune")} == cascades
-    for title in cascades:
+    assert {str(item.key): item.propagation_policy for item in preview[name].plan.filter_by_action("prune")} == policies
+    for title in policies:
         assert f"+++ after: {title} (prune, verified)" in preview.output
     assert not preview.requests.writes
 
-    run = engine.sync().synced()
+    run = engine.sync().assert_synced()
 
-    assert run[name].pruned == list(cascades)
+    assert run[name].pruned == list(policies)
     assert run.counts(name) == preview.counts(name) == {"unchanged": 2, "pruned": 4}
     assert sorted(deletions(run)) == ["clusterroles/prune:reader", "configmaps/goes", "deployments/goes", "jobs/goes"]
     for kind in ("pods", "replicasets", "jobs", "deployments"):
@@ -52,55 +58,56 @@ def test_previews_and_prunes_objects_removed_from_source(engine: Engine, kube: K
 def test_remembers_stale_object_until_pruning_is_enabled(engine: Engine, kube: Kube) -> None:
     name = "prune-disabled"
     engine.repository.addon(name, STAYS, config_map("old"), prune=False)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(name, STAYS, prune=False)
 
-    disabled = engine.sync().synced()
+    disabled = engine.sync().assert_synced()
 
     assert disabled.counts(name) == {"unchanged": 2, "kept": 1}
-    assert disabled.addons[name]["kept_objects"] == [f"ConfigMap {name}/old: left the source; prune is off"]
+    assert disabled.addons[name]["kept_objects"] == [kept_entry(f"ConfigMap {name}/old", Code.PRUNE_DISABLED)]
     assert is_intact(kube, "configmap", "old", name)
 
     engine.repository.define(name, prune=True)
 
-    assert engine.sync().synced().counts(name) == {"unchanged": 2, "pruned": 1}
+    assert engine.sync().assert_synced().counts(name) == {"unchanged": 2, "pruned": 1}
     assert kube.find("configmap", "old", name) is None
 
 
 def test_does_not_prune_unlabeled_or_recreated_objects(engine: Engine, kube: Kube) -> None:
     name = "prune-proof"
     engine.repository.addon(name, STAYS, *map(config_map, ("unlabeled", "recreated", "restored", "gone")))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     kube.label("configmap", "unlabeled", {LABEL: None}, name)
-    for each in ("recreated", "restored", "gone"):
-        kube.delete("configmap", each, name)
+    for object_name in ("recreated", "restored", "gone"):
+        kube.delete("configmap", object_name, name)
     kube.create(config_map("recreated", name), config_map("restored", name, labels={LABEL: name}))
     engine.repository.addon(name, STAYS)
 
-    run = engine.sync().synced()
+    run = engine.sync().assert_synced()
 
     assert (run[name].pruned, deletions(run)) == ([], [])
-    assert sorted(run[name].outcome.notes) == [
-        f"ConfigMap {name}/recreated: was made again by somebody else",
-        f"ConfigMap {name}/unlabeled: is no longer labelled as this add-on's",
+    assert sorted((str(item.key), item.reason.code) for item in run[name].result.released) == [
+        (f"ConfigMap {name}/recreated", Code.UID_CHANGED),
+        (f"ConfigMap {name}/unlabeled", Code.OWNER_LABEL_REMOVED),
     ]
-    assert run[name].kept == {f"ConfigMap {name}/restored": "was deleted and made again by somebody else"}
+    assert run[name].kept == {f"ConfigMap {name}/restored": Code.UID_CHANGED}
     assert kube.inventory(name).keys() == {f"Namespace {name}", f"ConfigMap {name}/stays", f"ConfigMap {name}/restored"}
 
 
 def test_keeps_object_with_controller_owner_reference(engine: Engine, kube: Kube) -> None:
     name = "prune-controlled"
     engine.repository.addon(name, STAYS, config_map("controlled"), config_map("owned"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     owner = kube.get("configmap", "stays", name)
-    for each, controller in (("controlled", True), ("owned", False)):
+    for object_name, controller in (("controlled", True), ("owned", False)):
         references = [owner_reference(owner, controller=controller)]
-        kube.patch("configmap", each, {"metadata": {"ownerReferences": references}}, name)
+        kube.patch("configmap", object_name, {"metadata": {"ownerReferences": references}}, name)
     engine.repository.addon(name, STAYS)
 
-    run = engine.sync().synced()
+    run = engine.sync().assert_synced()
 
-    assert run[name].kept == {f"ConfigMap {name}/controlled": "belongs to ConfigMap stays, which controls it"}
+    assert run[name].kept == {f"ConfigMap {name}/controlled": Code.HAS_CONTROLLER}
+    assert "ConfigMap stays" in run[name].item(f"ConfigMap {name}/controlled").message
     assert run[name].pruned == [f"ConfigMap {name}/owned"]
     assert is_intact(kube, "configmap", "controlled", name)
 
@@ -108,7 +115,7 @@ def test_keeps_object_with_controller_owner_reference(engine: Engine, kube: Kube
 @pytest.mark.case("B45")
 def test_object_denied_by_rbac_never_enters_inventory(engine: Engine, kube: Kube) -> None:
     name = "prune-denied"
-    user = account("default", name)
+    user = service_account_user("default", name)
     kube.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}})
     grant(
         kube, name, user, [rule("*", "*", "get list watch"), rule("", "configmaps namespaces", "create patch delete")]
@@ -118,11 +125,11 @@ def test_object_denied_by_rbac_never_enters_inventory(engine: Engine, kube: Kube
     denied = engine.sync(impersonate=user)
 
     assert denied.phases == {name: "Error"}
-    assert "secrets" in denied[name].failure.lower()
+    assert "secrets" in denied[name].error.lower()
     assert f"Secret {name}/denied" not in kube.inventory(name)
 
     engine.repository.addon(name, STAYS)
-    engine.sync(impersonate=user).synced()
+    engine.sync(impersonate=user).assert_synced()
 
     assert kube.inventory(name).keys() == {f"Namespace {name}", f"ConfigMap {name}/stays"}
 
@@ -135,7 +142,7 @@ def test_prunes_object_created_by_killed_run(engine: Engine, kube: Kube) -> None
     assert kube.inventory(name)[f"ConfigMap {name}/goes"] == "pending"
     engine.repository.addon(name, STAYS)
 
-    run = engine.sync().synced()
+    run = engine.sync().assert_synced()
 
     assert run[name].pruned == [f"ConfigMap {name}/goes"]
     assert kube.find("configmap", "goes", name) is None
@@ -146,11 +153,11 @@ def test_prunes_object_created_by_killed_run(engine: Engine, kube: Kube) -> None
 def test_prunes_object_recreated_by_killed_run(engine: Engine, kube: Kube, then: str) -> None:
     name = f"prune-recreated-{then}"
     engine.repository.addon(name, STAYS, config_map("goes"))
-    engine.sync().synced()
+    engine.sync().assert_synced()
     kube.delete("configmap", "goes", name)
     engine.sync(on_step=stop_after_apply)
     if then == "synced":
-        engine.sync().synced()
+        engine.sync().assert_synced()
     engine.repository.addon(name, STAYS)
 
     run = engine.sync()[name]
@@ -168,7 +175,7 @@ def app_using(settings: str, outcome: str = "") -> list[Object]:
 def test_failed_rollout_prunes_everything_except_objects_that_old_pods_need(engine: Engine, kube: Kube) -> None:
     name = "prune-unready"
     engine.repository.addon(name, *app_using("old"), service("goes"), wait=60)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(name, *app_using("new", "unready"), wait=1)
 
     first = engine.sync()
@@ -177,14 +184,14 @@ def test_failed_rollout_prunes_everything_except_objects_that_old_pods_need(engi
 
     for run in (first, second):
         assert run.phases == {name: "Error"}
-        assert f"not ready after 1 s: Deployment {name}/app" in run.why(name)
+        assert run.reason(name) == Code.NOT_READY
+        assert f"Deployment {name}/app" in run.message(name)
     assert kube.find("service", "goes", name) is None
     assert is_intact(kube, "configmap", "old", name)
-    reason = "pods of the version before may need it, and the new one is not ready"
-    assert second[name].kept == {f"ConfigMap {name}/old": reason}
-    assert second.result("prune", name)["kept"] == [{"object": f"ConfigMap {name}/old", "reason": reason}]
+    assert second[name].kept == {f"ConfigMap {name}/old": Code.NEEDED_BY_OLD_PODS}
+    assert second.result("prune", name)["kept"] == [kept_entry(f"ConfigMap {name}/old", Code.NEEDED_BY_OLD_PODS)]
 
     engine.repository.addon(name, *app_using("new"), wait=60)
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert kube.find("configmap", "old", name) is None

@@ -8,22 +8,29 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from local_cluster import Cluster
 from tests.support.engine import Engine
-from tests.support.hook_objects import account as service_account
-from tests.support.identities import IMPERSONATED, account, grant, log_in, rule
+from tests.support.hook_objects import make_service_account as service_account
+from tests.support.identities import (
+    IMPERSONATED_USER,
+    create_service_account_kubeconfig,
+    grant,
+    rule,
+    service_account_user,
+)
 from tests.support.kube import Kube
 from tests.support.objects import config_map, namespace
 
 ADDON, PEOPLE = "impersonation-never-installed", "impersonation-people"
-POWERLESS, ABSENT = account(PEOPLE, "powerless"), account(PEOPLE, "absent")
+POWERLESS, ABSENT = service_account_user(PEOPLE, "powerless"), service_account_user(PEOPLE, "absent")
 
 NewUser = Callable[..., Path]
 
 
 @pytest.fixture(scope="module")
 def engine(new_engine: Callable[[], Engine], kube: Kube) -> Engine:
-    """An engine with one add-on that no test installs."""
+    """Return an engine with one add-on that no test installs."""
     kube.create(namespace(PEOPLE), service_account("powerless"), namespace=PEOPLE)
     engine = new_engine()
     engine.repository.addon(ADDON, config_map("settings"), createNamespace=None)
@@ -36,8 +43,8 @@ def new_user(cluster: Cluster, kube: Kube, tmp_path: Path) -> NewUser:
 
     def create(name: str, *rules: dict[str, Any]) -> Path:
         read_addons = rule("rendimiento.ai", "addons", "get list")
-        grant(kube, f"impersonation-{name}", account(PEOPLE, name), [read_addons, *rules])
-        return log_in(cluster, kube, PEOPLE, name, tmp_path)
+        grant(kube, f"impersonation-{name}", service_account_user(PEOPLE, name), [read_addons, *rules])
+        return create_service_account_kubeconfig(cluster, kube, PEOPLE, name, tmp_path)
 
     return create
 
@@ -46,9 +53,9 @@ def new_user(cluster: Cluster, kube: Kube, tmp_path: Path) -> NewUser:
 @pytest.mark.parametrize(
     ("name", "message"),
     [
-        (ABSENT, f"service account {PEOPLE}/absent does not exist. Correct the name, or run "),
-        (account("nowhere", "powerless"), "service account nowhere/powerless does not exist"),
-        ("system:serviceaccount:powerless", "is no name of a service account. Give system:serviceaccount:NAMESPACE:"),
+        (ABSENT, f"service account {PEOPLE}/absent does not exist"),
+        (service_account_user("nowhere", "powerless"), "service account nowhere/powerless does not exist"),
+        ("system:serviceaccount:powerless", "system:serviceaccount:NAMESPACE:NAME"),
     ],
     ids=["account", "namespace", "malformed"],
 )
@@ -57,9 +64,10 @@ def test_nonexistent_impersonated_account_fails_the_run_before_any_write(
 ) -> None:
     run = engine.sync(impersonate=name, check=check)
 
+    assert run.result("definitions")["reason"] == Code.INVALID_OPTION
     assert run.error.startswith("addon_impersonate: ")
     assert message in run.error
-    assert not run.requests.with_writing_verbs
+    assert not run.requests.with_write_verbs
 
 
 def test_account_is_looked_up_as_itself_if_the_caller_may_not_read_it(
@@ -74,7 +82,7 @@ def test_account_is_looked_up_as_itself_if_the_caller_may_not_read_it(
     assert "addon_impersonate" in error
     assert f"{PEOPLE}/absent does not exist" in error
     # An account that exists but has no permissions is not reported as missing.
-    assert caller.preview(impersonate=POWERLESS)[ADDON].plan.counts() == {"blocked": 1, "unknown": 1}
+    assert caller.preview(impersonate=POWERLESS)[ADDON].plan.count_by_action() == {"blocked": 1, "unknown": 1}
 
 
 @pytest.mark.parametrize(
@@ -91,9 +99,9 @@ def test_denied_impersonation_fails_the_run_before_any_write(
     """The API server uses different messages for these cases."""
     run = engine.preview(kubeconfig=new_user(user, *rules), impersonate=POWERLESS)
 
-    assert f'user "{account(PEOPLE, user)}" may not act as {POWERLESS}. ' in run.error
-    assert "addon_platform_subjects, or leave addon_impersonate empty" in run.error
-    assert not run.requests.with_writing_verbs
+    assert f'user "{service_account_user(PEOPLE, user)}" cannot impersonate {POWERLESS}. ' in run.error
+    assert "addon_platform_subjects" in run.error
+    assert not run.requests.with_write_verbs
 
 
 def test_constrained_impersonation_is_sufficient(engine: Engine, kube: Kube, new_user: NewUser) -> None:
@@ -106,6 +114,6 @@ def test_constrained_impersonation_is_sufficient(engine: Engine, kube: Kube, new
         rule("*", "*", " ".join(f"impersonate-on:serviceaccount:{verb}" for verb in verbs)),
     )
 
-    run = engine.preview(kubeconfig=kubeconfig, impersonate=IMPERSONATED)
+    run = engine.preview(kubeconfig=kubeconfig, impersonate=IMPERSONATED_USER)
 
-    assert f"namespace {ADDON} does not exist" in run[ADDON].plan.gate_reason
+    assert run[ADDON].codes[f"ConfigMap {ADDON}/settings"] == Code.NAMESPACE_NOT_FOUND

@@ -64,6 +64,6 @@ def _forward(source: socket.socket, sink: socket.socket) -> None:
 
 
 def _shut_down(*sockets: socket.socket) -> None:
-    for each in sockets:
+    for connection in sockets:
         with suppress(OSError):
-            each.shutdown(socket.SHUT_RDWR)
+            connection.shutdown(socket.SHUT_RDWR)

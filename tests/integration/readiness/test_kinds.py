@@ -1,25 +1,26 @@
-"""When an add-on counts as ready: by the built-in rule for each kind, or by the `ready` rules of its definition."""
+"""Readiness by the built-in rule for each kind, and by the `ready` rules of a definition."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import Any
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.readiness.manifests import HEALTHY, UNHEALTHY, manifest, pod, with_spec
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object, conditions
 from tests.support.objects import (
     config_map,
-    custom,
-    custom_kind,
+    custom_resource,
+    custom_resource_definition,
     deployment,
     job,
+    persistent_volume,
+    persistent_volume_claim,
     secret,
     service,
-    volume,
-    volume_claim,
 )
-from tests.support.timeouts import FAST
+from tests.support.timeouts import FAST_TIMEOUTS
 
 GROUP = "kinds.readiness.test"
 
@@ -39,8 +40,8 @@ def load_balancer() -> Object:
 
 def every_kind() -> list[Object]:
     late_class = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "ready-late"}}
-    unused_claim = with_spec(volume_claim("unused", volume=""), storageClassName="ready-late")
-    del unused_claim["spec"]["volumeName"]
+    unused_pvc = with_spec(persistent_volume_claim("unused", volume=""), storageClassName="ready-late")
+    del unused_pvc["spec"]["volumeName"]
     cron = {"schedule": "0 0 1 1 *", "jobTemplate": {"spec": job("cron")["spec"]}}
     backend = {"service": {"name": "balanced", "port": {"number": 80}}}
     target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "deployment"}
@@ -57,18 +58,18 @@ def every_kind() -> list[Object]:
         with_spec(job("suspended"), suspend=True),
         with_spec(job("deleted-when-done"), ttlSecondsAfterFinished=0),
         manifest("batch/v1", "CronJob", "cron", cron),
-        volume("ready-volume"),
-        volume_claim("bound", volume="ready-volume"),
+        persistent_volume("ready-volume"),
+        persistent_volume_claim("bound", volume="ready-volume"),
         late_class | {"provisioner": "example.com/none", "volumeBindingMode": "WaitForFirstConsumer"},
-        unused_claim,
+        unused_pvc,
         load_balancer(),
         manifest("networking.k8s.io/v1", "Ingress", "ingress", {"defaultBackend": backend}),
         manifest(
             "policy/v1", "PodDisruptionBudget", "pdb", {"minAvailable": 9, "selector": {"matchLabels": {"a": "b"}}}
         ),
         manifest("autoscaling/v2", "HorizontalPodAutoscaler", "scaler", {"scaleTargetRef": target, "maxReplicas": 2}),
-        custom_kind(GROUP, "Plain"),
-        custom(GROUP, "Plain", "custom", size=1),
+        custom_resource_definition(GROUP, "Plain"),
+        custom_resource(GROUP, "Plain", "custom", size=1),
         config_map("settings"),
         secret("token", data={"token": "swordfish-of-every-kind"}),
     ]
@@ -79,13 +80,13 @@ def test_every_built_in_kind_becomes_ready_and_is_not_checked_again(engine: Engi
     name = "ready-every-kind"
     engine.repository.addon(name, *every_kind())
 
-    first = engine.sync().synced()
+    first = engine.sync().assert_synced()
     assert conditions(kube.addon(name)) == HEALTHY
-    second = engine.sync().synced()
+    second = engine.sync().assert_synced()
 
     [note, *_] = (line for line in first.output.splitlines() if line.startswith(f"{name}: ready, but "))
-    assert f"Deployment {name}/paused: its rollout is paused" in note
-    assert second[name].outcome.healthy is None
+    assert f"Deployment {name}/paused: the rollout is paused" in note
+    assert second[name].result.healthy is None
     assert conditions(kube.addon(name)) == HEALTHY
 
 
@@ -95,10 +96,10 @@ def test_available_api_service_is_ready_even_if_it_serves_no_kinds(engine: Engin
     engine.repository.addon(name, manifest("apiregistration.k8s.io/v1", "APIService", f"v1.{group}", spec))
 
     # The sync waits for `crd_served` until the API appears in discovery, which this one never does.
-    run = replace(engine, timeouts=replace(FAST, crd_served=0.1)).sync()
+    run = replace(engine, timeouts=replace(FAST_TIMEOUTS, crd_served=0.1)).sync()
 
     kube.delete("apiservice", f"v1.{group}")
-    run.synced()
+    run.assert_synced()
     assert conditions(kube.addon(name)) == HEALTHY
 
 
@@ -110,7 +111,7 @@ def test_ready_rules_replace_the_built_in_rules(engine: Engine, kube: Kube) -> N
     ]
     engine.repository.addon(name, deployment("app"), workload("ReplicaSet", "ignored", outcome="unready"), ready=rules)
 
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert kube.get("deployment", "app", name)["status"]["readyReplicas"] == 1
     assert conditions(kube.addon(name)) == HEALTHY
@@ -118,7 +119,7 @@ def test_ready_rules_replace_the_built_in_rules(engine: Engine, kube: Kube) -> N
 
 def test_ready_rules_wait_for_custom_resource_status_and_load_balancer_address(engine: Engine, kube: Kube) -> None:
     name, address = "ready-rules-pending", "{.status.loadBalancer.ingress[0].ip}"
-    crd = custom_kind(GROUP, "Reporting")
+    crd = custom_resource_definition(GROUP, "Reporting")
     [version] = crd["spec"]["versions"]
     version["subresources"] = {"status": {}}
     status_schema = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
@@ -128,19 +129,22 @@ def test_ready_rules_wait_for_custom_resource_status_and_load_balancer_address(e
         {"group": GROUP, "kind": "Reporting", "jsonPath": "{.status.phase}", "value": "Running"},
         {"kind": "Service", "jsonPath": address},
     ]
-    engine.repository.addon(name, crd, custom(GROUP, "Reporting", "one", size=1), load_balancer(), wait=1, ready=rules)
+    engine.repository.addon(
+        name, crd, custom_resource(GROUP, "Reporting", "one", size=1), load_balancer(), wait=1, ready=rules
+    )
 
-    failure = engine.sync()[name].failure
+    run = engine.sync()
 
-    assert f"Reporting {name}/one (it has no condition Up yet)" in failure
-    assert f"Service {name}/balanced (it has no {address} yet)" in failure
+    assert run.reason(name) == Code.NOT_READY
+    assert f"Reporting {name}/one (condition Up is not set)" in run[name].error
+    assert f"Service {name}/balanced ({address} is not set)" in run[name].error
     assert conditions(kube.addon(name)) == UNHEALTHY
 
     up = {"phase": "Running", "conditions": [{"type": "Up", "status": "True"}]}
     kube.patch(f"reportings.{GROUP}", "one", {"status": up}, name, subresource="status")
     assigned = {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}
     kube.patch("service", "balanced", {"status": assigned}, name, subresource="status")
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     assert conditions(kube.addon(name)) == HEALTHY
 
@@ -149,6 +153,6 @@ def test_wait_zero_records_health_without_failing(engine: Engine, kube: Kube) ->
     name = "ready-no-wait"
     engine.repository.addon(name, deployment("app", outcome="unready"), wait=0)
 
-    engine.sync().succeeded().synced()
+    engine.sync().assert_succeeded().assert_synced()
 
     assert conditions(kube.addon(name)) == UNHEALTHY

@@ -1,4 +1,4 @@
-"""ReadinessWatch follows objects on a real API server, also when watches break or are forbidden."""
+"""ReadinessWatcher tracks objects on a real API server, also when watches break or are forbidden."""
 
 from __future__ import annotations
 
@@ -13,25 +13,34 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import OWNER_LABEL
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, Credential, resolve
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import (
+    ConnectionOptions,
+    Credential,
+    resolve_credentials,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Discovery, discover
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Discovery, fetch_discovery
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.kstatus import Readiness
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.watcher import ReadinessWatch
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import Manifest, ObjectKey, key_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.watcher import ReadinessWatcher
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import (
+    Manifest,
+    ObjectKey,
+    get_object_key,
+)
 from local_cluster import Cluster
 from tests.integration.readiness.manifests import with_spec
 from tests.integration.readiness.tcp_relay import TcpRelay
 from tests.support.audit import Audit
 from tests.support.kube import Kube, KubeError, wait_until
-from tests.support.objects import config_map, deployment, job, namespace, secret, service, volume_claim
-from tests.support.timeouts import FAST
+from tests.support.objects import config_map, deployment, job, namespace, persistent_volume_claim, secret, service
+from tests.support.timeouts import FAST_TIMEOUTS
 
 ADDON = "ready-watched"
 READY = Readiness("ready")
+MISSING = Readiness("waiting", "the object does not exist")
 DEADLINE = 60.0
-# Pod checks would add requests, and details to the reasons.
-TIMEOUTS = replace(FAST, pod_check=DEADLINE, progress_change=0.0)
+# Pod checks would add requests, and details to the messages.
+TIMEOUTS = replace(FAST_TIMEOUTS, pod_check=DEADLINE, progress_change=0.0)
 
 
 @dataclass(frozen=True)
@@ -42,20 +51,20 @@ class Sandbox:
     kube: Kube
     credential: Credential
     discovery: Discovery
-    files: Path
+    cert_dir: Path
 
     def apply(self, manifest: Manifest) -> ObjectKey:
         """Apply an object with the add-on's label."""
         metadata = {**manifest["metadata"], "namespace": self.name, "labels": {OWNER_LABEL: ADDON}}
         manifest = {**manifest, "metadata": metadata}
         self.kube.apply(manifest, force=True)
-        return key_of(manifest)
+        return get_object_key(manifest)
 
     def unready(self, count: int) -> list[ObjectKey]:
         """Create Deployments whose pods crash, and wait until their status has settled."""
         keys = [self.apply(deployment(f"app-{number}", outcome="unready")) for number in range(count)]
         wait_until(
-            lambda: all(each["status"].get("updatedReplicas") for each in self.kube.list("deploy", "", self.name)),
+            lambda: all(live["status"].get("updatedReplicas") for live in self.kube.list("deploy", "", self.name)),
             "the Deployments have their pods",
         )
         return keys
@@ -68,24 +77,24 @@ class Sandbox:
         for key in keys:
             self.patch(key, {"spec": {"template": {"metadata": {"labels": {"test.io/outcome": None}}}}})
 
-    def watch(self, *keys: ObjectKey, host: str = "", user: str = "", **options: Any) -> ReadinessWatch:
-        """Return a watch that follows these objects."""
+    def watch(self, *keys: ObjectKey, host: str = "", user: str = "", **options: Any) -> ReadinessWatcher:
+        """Return a watcher that tracks these objects."""
         credential = replace(self.credential, host=host or self.credential.host)
-        client = Client(credential, impersonate=user, files=self.files, timeouts=TIMEOUTS)
-        watch = ReadinessWatch(client, lambda: self.discovery, addon=ADDON, timeouts=TIMEOUTS, **options)
+        client = Client(credential, impersonate=user, cert_dir=self.cert_dir, timeouts=TIMEOUTS)
+        watcher = ReadinessWatcher(client, lambda: self.discovery, addon=ADDON, timeouts=TIMEOUTS, **options)
         for key in keys:
-            watch.follow(key, "v1")
-        return watch
+            watcher.track(key, "v1")
+        return watcher
 
 
 @pytest.fixture(scope="module")
 def credential(cluster: Cluster) -> Credential:
-    return resolve(AccessOptions(kubeconfig=str(cluster.kubeconfig)))
+    return resolve_credentials(ConnectionOptions(kubeconfig=str(cluster.kubeconfig)))
 
 
 @pytest.fixture(scope="module")
 def discovery(credential: Credential, tmp_path_factory: pytest.TempPathFactory) -> Discovery:
-    return discover(Client(credential, files=tmp_path_factory.mktemp("pem")))
+    return fetch_discovery(Client(credential, cert_dir=tmp_path_factory.mktemp("pem")))
 
 
 @pytest.fixture
@@ -95,13 +104,15 @@ def sandbox(kube: Kube, credential: Credential, discovery: Discovery, tmp_path: 
     return Sandbox(name, kube, credential, discovery, tmp_path)
 
 
-def wait(watch: ReadinessWatch, *keys: ObjectKey, timeout: float = DEADLINE) -> list[Readiness]:
-    states = watch.wait(keys, timeout, lambda _: None)
+def wait(watcher: ReadinessWatcher, *keys: ObjectKey, timeout: float = DEADLINE) -> list[Readiness]:
+    states = watcher.wait(keys, timeout, lambda _: None)
     return [states[key] for key in keys]
 
 
-def wait_for_reason(watch: ReadinessWatch, text: str, *keys: ObjectKey) -> None:
-    wait_until(lambda: all(text in watch.state(key).reason for key in keys), f"the reason contains {text!r}")
+def wait_for_message(watcher: ReadinessWatcher, text: str, *keys: ObjectKey) -> None:
+    wait_until(
+        lambda: all(text in watcher.get_readiness(key).message for key in keys), f"the message contains {text!r}"
+    )
 
 
 def watch_threads() -> set[threading.Thread]:
@@ -136,114 +147,118 @@ def test_one_watch_serves_all_objects_of_a_kind_and_progress_names_three(sandbox
             sandbox.fix(*keys)
         lines.append(line)
 
-    with sandbox.watch(*keys) as watch:
-        wait_for_reason(watch, "0 of 1", *keys)
-        states = watch.wait(keys, DEADLINE, fix_after_first_line)
+    with sandbox.watch(*keys) as watcher:
+        wait_for_message(watcher, "0 of 1", *keys)
+        states = watcher.wait(keys, DEADLINE, fix_after_first_line)
 
     assert states == dict.fromkeys(keys, READY)
-    expected = rf"waiting for 5 of 5 objects, \d+ s: Deployment {sandbox.name}/app-0 \(0 of 1 replicas.*, and 2 more"
+    expected = rf"waiting for 5 of 5 objects, \d+s: Deployment {sandbox.name}/app-0 \(0 of 1 replicas.*, and 2 more"
     assert re.fullmatch(expected, lines[0])
 
     def reads() -> list[str]:
-        return [each.verb for each in audit.since(mark) if each.resource == "deployments" and not each.asks_to_write]
+        return [
+            request.verb
+            for request in audit.since(mark)
+            if request.resource == "deployments" and not request.has_write_verb
+        ]
 
     wait_until(lambda: "watch" in reads(), "the API server has logged the watch")
     assert reads().count("watch") == 1
-    # The first objects may be read before the others are followed.
+    # The first objects may be read before the others are tracked.
     assert len(reads()) <= 4
 
 
 def test_watch_resumes_after_dropped_connections(sandbox: Sandbox) -> None:
     [key] = sandbox.unready(1)
 
-    with TcpRelay(sandbox.credential.host) as relay, sandbox.watch(key, host=relay.url) as watch:
+    with TcpRelay(sandbox.credential.host) as relay, sandbox.watch(key, host=relay.url) as watcher:
         for _ in range(3):
             wait_until(relay.drop_connections, "the client has connected")
-            assert watch.state(key).state == "waiting"
+            assert watcher.get_readiness(key).state == "waiting"
         sandbox.fix(key)
-        assert wait(watch, key) == [READY]
+        assert wait(watcher, key) == [READY]
 
 
 def test_unreachable_api_server_does_not_fail_the_wait(sandbox: Sandbox) -> None:
     [key] = sandbox.unready(1)
 
-    with TcpRelay(sandbox.credential.host) as relay, sandbox.watch(key, host=relay.url) as watch:
-        wait_for_reason(watch, "0 of 1 replicas", key)
+    with TcpRelay(sandbox.credential.host) as relay, sandbox.watch(key, host=relay.url) as watcher:
+        wait_for_message(watcher, "0 of 1 replicas", key)
         relay.down = True
         relay.drop_connections()
-        wait_for_reason(watch, "can't be reached", key)
-        assert watch.state(key).state == "waiting"
+        wait_for_message(watcher, "cannot reach", key)
+        assert watcher.get_readiness(key).state == "waiting"
         relay.down = False
         sandbox.fix(key)
-        assert wait(watch, key) == [READY]
+        assert wait(watcher, key) == [READY]
 
 
 @pytest.mark.parametrize("verbs", [["get", "list"], ["get"]], ids="-".join)
 def test_objects_are_polled_without_permission_to_watch(sandbox: Sandbox, verbs: list[str]) -> None:
     keys = sandbox.unready(2)
 
-    with sandbox.watch(*keys, user=account_with_verbs(sandbox, verbs)) as watch:
-        wait_for_reason(watch, "0 of 1 replicas", *keys)
+    with sandbox.watch(*keys, user=account_with_verbs(sandbox, verbs)) as watcher:
+        wait_for_message(watcher, "0 of 1 replicas", *keys)
         sandbox.fix(*keys)
-        assert wait(watch, *keys) == [READY, READY]
+        assert wait(watcher, *keys) == [READY, READY]
 
 
 def test_unreadable_object_counts_as_failed(sandbox: Sandbox) -> None:
     key, user = sandbox.apply(deployment("app", replicas=0)), f"system:serviceaccount:{sandbox.name}:default"
 
-    with sandbox.watch(key, user=user) as watch:
-        states = wait(watch, key)
+    with sandbox.watch(key, user=user) as watcher:
+        states = wait(watcher, key)
 
-    reason = f'it can\'t be read: user "{user}" may not get deployments.apps in namespace {sandbox.name}'
-    assert states == [Readiness("failed", reason)]
+    message = f'cannot read the object: user "{user}" cannot get deployments.apps in namespace {sandbox.name}'
+    assert states == [Readiness("failed", message)]
 
 
-def test_object_that_loses_its_label_is_still_followed(sandbox: Sandbox) -> None:
+def test_object_that_loses_its_label_is_still_tracked(sandbox: Sandbox) -> None:
     [key] = sandbox.unready(1)
 
-    with sandbox.watch(key) as watch:
-        wait_for_reason(watch, "0 of 1 replicas", key)
+    with sandbox.watch(key) as watcher:
+        wait_for_message(watcher, "0 of 1 replicas", key)
         sandbox.patch(key, {"metadata": {"labels": {OWNER_LABEL: None}}})
         sandbox.fix(key)
-        assert wait(watch, key) == [READY]
+        assert wait(watcher, key) == [READY]
 
 
 def test_unlabeled_object_is_distinguished_from_missing_object(sandbox: Sandbox) -> None:
     sandbox.kube.create(service("unlabeled", sandbox.name))
-    keys = [key_of(service(name, sandbox.name)) for name in ("unlabeled", "missing")]
+    keys = [get_object_key(service(name, sandbox.name)) for name in ("unlabeled", "missing")]
 
-    with sandbox.watch(*keys) as watch:
-        assert wait(watch, *keys, timeout=0) == [READY, Readiness("waiting", "it is missing")]
+    with sandbox.watch(*keys) as watcher:
+        assert wait(watcher, *keys, timeout=0) == [READY, MISSING]
 
 
 def test_object_deleted_during_the_wait_is_reported_as_missing(sandbox: Sandbox) -> None:
     [key] = sandbox.unready(1)
 
-    with sandbox.watch(key) as watch:
-        wait_for_reason(watch, "0 of 1 replicas", key)
+    with sandbox.watch(key) as watcher:
+        wait_for_message(watcher, "0 of 1 replicas", key)
         sandbox.kube.delete("deployment", key.name, sandbox.name)
-        wait_until(lambda: watch.state(key) == Readiness("waiting", "it is missing"), "the deletion is noticed")
+        wait_until(lambda: watcher.get_readiness(key) == MISSING, "the deletion is noticed")
 
 
-def test_following_an_object_again_discards_its_previous_state(sandbox: Sandbox) -> None:
+def test_tracking_an_object_again_discards_its_previous_state(sandbox: Sandbox) -> None:
     key = sandbox.apply(deployment("app", replicas=0))
 
-    with sandbox.watch(key) as watch:
-        assert wait(watch, key) == [READY]
+    with sandbox.watch(key) as watcher:
+        assert wait(watcher, key) == [READY]
         sandbox.apply(deployment("app", outcome="unready"))
-        watch.follow(key, "v1")
-        assert watch.state(key).state == "waiting"
-        assert wait(watch, key, timeout=0.2)[0].state == "waiting"
+        watcher.track(key, "v1")
+        assert watcher.get_readiness(key).state == "waiting"
+        assert wait(watcher, key, timeout=0.2)[0].state == "waiting"
 
 
 def test_objects_can_be_added_to_a_running_watch(sandbox: Sandbox) -> None:
     keys = []
-    with sandbox.watch() as watch:
+    with sandbox.watch() as watcher:
         for number in range(3):
             for manifest in (deployment(f"app-{number}"), service(f"app-{number}")):
                 keys.append(sandbox.apply(manifest))
-                watch.follow(keys[-1], "v1")
-        assert wait(watch, *keys) == [READY] * len(keys)
+                watcher.track(keys[-1], "v1")
+        assert wait(watcher, *keys) == [READY] * len(keys)
 
 
 def test_failed_job_ends_the_wait_for_other_objects(sandbox: Sandbox) -> None:
@@ -254,11 +269,11 @@ def test_failed_job_ends_the_wait_for_other_objects(sandbox: Sandbox) -> None:
         keys.append(sandbox.apply(manifest))
 
     def fail_if_still_waiting(line: str) -> None:
-        assert "waiting for 1 of 2" not in line, "the wait went on after the failure"
+        assert "waiting for 1 of 2" not in line, "the wait continued after the failure"
 
-    with sandbox.watch(*keys) as watch:
-        wait_for_reason(watch, "0 of 1 completed", keys[0])
-        states = watch.wait(keys, DEADLINE, fail_if_still_waiting)
+    with sandbox.watch(*keys) as watcher:
+        wait_for_message(watcher, "0 of 1 completed", keys[0])
+        states = watcher.wait(keys, DEADLINE, fail_if_still_waiting)
 
     assert [states[key] for key in keys] == [
         Readiness("waiting", "0 of 1 completed"),
@@ -270,14 +285,14 @@ def test_unbound_pvc_is_ready_only_if_it_waits_for_its_first_consumer(sandbox: S
     head = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": sandbox.name}}
     sandbox.kube.create({**head, "provisioner": "example.com/none", "volumeBindingMode": "WaitForFirstConsumer"})
     keys = [
-        sandbox.apply(with_spec(volume_claim(name, volume=""), storageClassName=name))
+        sandbox.apply(with_spec(persistent_volume_claim(name, volume=""), storageClassName=name))
         for name in (sandbox.name, "missing")
     ]
 
-    with sandbox.watch(*keys) as watch:
-        assert wait(watch, *keys, timeout=0) == [
-            Readiness("ready", "it waits for its first consumer"),
-            Readiness("waiting", "it is not bound to a volume"),
+    with sandbox.watch(*keys) as watcher:
+        assert wait(watcher, *keys, timeout=0) == [
+            Readiness("ready", "the PVC is waiting for its first consumer"),
+            Readiness("waiting", "the PVC is not bound"),
         ]
 
 
@@ -285,44 +300,45 @@ def test_unbound_pvc_is_ready_only_if_it_waits_for_its_first_consumer(sandbox: S
 def test_watch_event_during_a_readiness_check_is_not_lost(sandbox: Sandbox, event: str) -> None:
     first, second = (sandbox.apply(config_map(name)) for name in ("first", "second"))
 
-    def judge(live: Manifest) -> Readiness:
-        if key_of(live) == second and live["data"]["key"] == "value":
+    def check_readiness(live: Manifest) -> Readiness:
+        if get_object_key(live) == second and live["data"]["key"] == "value":
             if event == "missing":
                 sandbox.kube.delete("configmap", "second", sandbox.name)
             else:
-                sandbox.patch(second, {"data": {"key": "it is changed"}})
+                sandbox.patch(second, {"data": {"key": "changed"}})
             # Events arrive in order, so the watch has seen the event above once it has seen this one.
             sandbox.patch(first, {"data": {"key": "seen"}})
-            wait_for_reason(watch, "seen", first)
+            wait_for_message(watcher, "seen", first)
         return Readiness("waiting", live["data"]["key"])
 
-    with sandbox.watch(first, judge=judge, unasked=lambda _: False) as watch:
-        wait_for_reason(watch, "value", first)
-        watch.follow(second, "v1")
+    with sandbox.watch(first, check_readiness=check_readiness, skip_check=lambda _: False) as watcher:
+        wait_for_message(watcher, "value", first)
+        watcher.track(second, "v1")
         # Without the event, the change would be noticed only when the watch is renewed after 30 seconds.
-        wait_until(lambda: watch.state(second).reason == f"it is {event}", "the event is noticed", 20)
+        expected = MISSING if event == "missing" else Readiness("waiting", "changed")
+        wait_until(lambda: watcher.get_readiness(second) == expected, "the event is noticed", 20)
 
 
 def test_secrets_are_ready_without_being_read(sandbox: Sandbox, audit: Audit) -> None:
     key = sandbox.apply(secret("token", data={"token": "swordfish"}))
     mark = audit.mark()
 
-    with sandbox.watch(key) as watch:
-        assert wait(watch, key) == [READY]
+    with sandbox.watch(key) as watcher:
+        assert wait(watcher, key) == [READY]
 
-    assert not [each for each in audit.since(mark) if each.resource == "secrets"]
+    assert not [request for request in audit.since(mark) if request.resource == "secrets"]
 
 
 def test_leaving_the_block_ends_an_idle_watch(sandbox: Sandbox) -> None:
     before, key = watch_threads(), sandbox.apply(config_map("idle"))
 
-    def judge(live: Manifest) -> Readiness:
+    def check_readiness(live: Manifest) -> Readiness:
         return Readiness("waiting", live["data"]["key"])
 
-    with sandbox.watch(key, judge=judge, unasked=lambda _: False) as watch:
-        wait_for_reason(watch, "value", key)
+    with sandbox.watch(key, check_readiness=check_readiness, skip_check=lambda _: False) as watcher:
+        wait_for_message(watcher, "value", key)
         sandbox.patch(key, {"data": {"key": "seen by the watch"}})
-        wait_for_reason(watch, "seen by the watch", key)
+        wait_for_message(watcher, "seen by the watch", key)
         assert len(watch_threads() - before) > 1
 
     assert not watch_threads() - before
@@ -332,7 +348,7 @@ def test_stop_event_ends_the_wait_and_all_threads(sandbox: Sandbox) -> None:
     before, stop = watch_threads(), threading.Event()
     [key] = sandbox.unready(1)
 
-    with sandbox.watch(key, stop=stop) as watch:
-        wait_for_reason(watch, "0 of 1 replicas", key)
-        assert watch.wait([key], DEADLINE, lambda _: stop.set())[key].state == "waiting"
+    with sandbox.watch(key, stop=stop) as watcher:
+        wait_for_message(watcher, "0 of 1 replicas", key)
+        assert watcher.wait([key], DEADLINE, lambda _: stop.set())[key].state == "waiting"
         wait_until(lambda: not watch_threads() - before, "the threads have ended", 20)

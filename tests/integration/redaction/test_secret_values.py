@@ -53,25 +53,25 @@ def decoded(live: Object) -> dict[str, str]:
 def test_diff_shows_changed_keys_of_secrets_and_masked_fields_without_values(engine: Engine, kube: Kube) -> None:
     addon = "redaction-rotated"
 
-    def define(password: str, login: str) -> None:
+    def define(password: str, masked: str) -> None:
         engine.repository.addon(
             addon,
             secret("login", data={"password": password, "same": SAME}),
-            config_map("settings", data={"login": login, "url": f"x://{login}@y"}),
+            config_map("settings", data={"login": masked, "url": f"x://{masked}@y"}),
             mask=[{"kind": "ConfigMap", "name": "settings", "pointers": ["/data/login"]}],
         )
 
     define(OLD, OTHER_OLD)
     assert f"Secret {addon}/login (create, simulated)" in run_without_leaks(engine, kube, check=True).output
-    run_without_leaks(engine, kube).synced()
+    run_without_leaks(engine, kube).assert_synced()
 
     define(NEW, OTHER_NEW)
     preview = run_without_leaks(engine, kube, check=True)
-    run_without_leaks(engine, kube).synced()
+    run_without_leaks(engine, kube).assert_synced()
 
-    login = changed_fields(preview, f"Secret {addon}/login (update, verified)")
-    assert list(login) == ["-password", "+password"]
-    assert login["-password"] != login["+password"]
+    secret_fields = changed_fields(preview, f"Secret {addon}/login (update, verified)")
+    assert list(secret_fields) == ["-password", "+password"]
+    assert secret_fields["-password"] != secret_fields["+password"]
     settings = changed_fields(preview, f"ConfigMap {addon}/settings (update, verified)")
     assert list(settings) == ["-login", "-url", "+login", "+url"]
     assert all("<secret " in value for value in settings.values())
@@ -87,7 +87,7 @@ def test_hides_copies_of_values_from_blocked_and_stale_secrets(engine: Engine, k
 
     copies = config_map("copies", data={"blocked": "none", "stale": "none"})
     engine.repository.addon(addon, immutable(OLD), secret("stale", data={"password": SAME}), copies, prune=False)
-    run_without_leaks(engine, kube).synced()
+    run_without_leaks(engine, kube).assert_synced()
 
     copies = config_map("copies", data={"blocked": f"a:{OLD}@b", "stale": SAME})
     engine.repository.addon(addon, immutable(NEW), copies, prune=False)
@@ -101,7 +101,9 @@ def test_hides_copies_of_values_from_blocked_and_stale_secrets(engine: Engine, k
         assert "<secret " in fields[f"+{name}"]
 
 
-@pytest.mark.parametrize(("problem", "value"), [("not-base64", NOT_BASE64), ("number", NUMBER)], ids=["text", "number"])
+@pytest.mark.parametrize(
+    ("problem", "value"), [("not-base64", NOT_BASE64), ("number", NUMBER)], ids=["string", "number"]
+)
 def test_error_names_invalid_secret_without_its_value(engine: Engine, kube: Kube, problem: str, value: object) -> None:
     addon = f"redaction-{problem}"
     # The namespace must exist, so that the API server gets to validate the Secret.
@@ -109,10 +111,10 @@ def test_error_names_invalid_secret_without_its_value(engine: Engine, kube: Kube
     engine.repository.addon(addon, config_map("valid"), {**secret("login"), "data": {"password": value}})
 
     run_without_leaks(engine, kube, check=True)
-    run = run_without_leaks(engine, kube).failed()
+    run = run_without_leaks(engine, kube).assert_failed()
 
     assert run.phases == {addon: "Error"}
-    assert "login" in run.why(addon)
+    assert "login" in run.message(addon)
 
 
 @pytest.mark.case("B21")
@@ -133,7 +135,7 @@ def test_adoption_hides_string_data_list_items_and_last_applied_annotation(engin
     engine.repository.addon(addon, *objects, adopt=True, allowAdoptChanges=True)
 
     preview = run_without_leaks(engine, kube, check=True)
-    run_without_leaks(engine, kube).synced()
+    run_without_leaks(engine, kube).assert_synced()
 
     fields = changed_fields(preview, f"Secret {addon}/plain (update, verified)")
     assert fields.keys() & {"-a", "+a", "-b", "+b", "-c", "+c"} == {"-b", "+b", "+c"}

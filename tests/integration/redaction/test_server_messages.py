@@ -71,17 +71,17 @@ def test_redacts_error_of_dry_run_or_write(engine: Engine, kube: Kube, denied: O
     name = f"redaction-{denied['metadata']['name']}"
     engine.repository.addon(name, secret(name, data={"password": PASSWORD}), denied, namespace=NAMESPACE)
 
-    assert_redacted(engine.sync().failed(), kube, f"{DENIAL} <secret")
+    assert_redacted(engine.sync().assert_failed(), kube, f"{DENIAL} <secret")
 
 
 def test_redacts_error_of_deletion(engine: Engine, kube: Kube) -> None:
     name = "redaction-deletion"
     stale = secret("deny-delete", data={"password": PASSWORD})
     engine.repository.addon(name, config_map("stays"), stale, namespace=NAMESPACE)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     engine.repository.addon(name, config_map("stays"), namespace=NAMESPACE)
 
-    assert_redacted(engine.sync().failed(), kube, f"{DENIAL} <secret")
+    assert_redacted(engine.sync().assert_failed(), kube, f"{DENIAL} <secret")
 
 
 def test_redacts_warning(engine: Engine, kube: Kube) -> None:
@@ -91,4 +91,4 @@ def test_redacts_warning(engine: Engine, kube: Kube) -> None:
     ]
     engine.repository.addon(name, secret(name, data={"password": PASSWORD}), workload, namespace=NAMESPACE)
 
-    assert_redacted(engine.preview().succeeded(), kube, "overlapping paths")
+    assert_redacted(engine.preview().assert_succeeded(), kube, "overlapping paths")

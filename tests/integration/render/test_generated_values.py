@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from tests.integration.render.chart_folders import chart_addon
+from tests.integration.render.chart_directories import chart_addon
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
 
@@ -72,11 +72,11 @@ class State:
 
 @pytest.fixture(scope="module")
 def states(new_engine: Callable[[], Engine], kube: Kube) -> dict[str, State]:
-    """The first sync, a preview, a second sync, and a sync with a changed value. Each has an empty cache."""
+    """Run a sync, a preview, a second sync, and a sync with a changed value. Each has an empty cache."""
     engine = new_engine()
 
     def run(*, check: bool = False) -> State:
-        result = engine.sync(check=check, diff=check).synced()
+        result = engine.sync(check=check, diff=check).assert_synced()
         shutil.rmtree(engine.variables["cache_dir"])
         encoded = kube.get("secret", "tls", ADDON)["data"] | kube.get("secret", "settings", ADDON)["data"]
         secrets = {key: base64.b64decode(value).decode() for key, value in encoded.items()}
@@ -84,15 +84,15 @@ def states(new_engine: Callable[[], Engine], kube: Kube) -> dict[str, State]:
 
     files = {"templates/tls.yaml": TLS, "templates/settings.yaml": SETTINGS, "templates/core.yaml": DEPLOYMENT}
     chart_addon(engine.repository, ADDON, files, values={"level": "info"})
-    found = {"first": run(), "preview": run(check=True), "second": run()}
+    initial = {"first": run(), "preview": run(check=True), "second": run()}
     engine.repository.define(ADDON, values={"level": "debug"})
-    return found | {"changed": run()}
+    return initial | {"changed": run()}
 
 
 def test_warning_names_the_objects_with_generated_values(states: dict[str, State]) -> None:
     titles = f"Secret {ADDON}/settings, Secret {ADDON}/tls, Deployment {ADDON}/core"
 
-    assert f"made up by the chart and kept as they are in the cluster: {titles}\n" in states["first"].run.output
+    assert f"fields that the chart generates keep their live values in {titles}\n" in states["first"].run.output
 
 
 def test_preview_shows_no_change_for_generated_values(states: dict[str, State]) -> None:

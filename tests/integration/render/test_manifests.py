@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom, custom_kind, namespace
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, namespace
 
 ADDON = "render-manifests"
 GROUP = "manifests.render.example.com"
@@ -79,7 +79,7 @@ spec:
 
 def allow_list_crd() -> Object:
     """Return a CRD whose kind ends in `List` and has an `items` field."""
-    crd = custom_kind(GROUP, "AllowList")
+    crd = custom_resource_definition(GROUP, "AllowList")
     schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
     schema["properties"]["items"] = {"type": "array", "items": {"type": "string"}}
     return crd
@@ -102,7 +102,7 @@ def runs(new_engine: Callable[[], Engine]) -> Runs:
     engine.repository.addon(
         ADDON,
         allow_list_crd(),
-        custom(GROUP, "AllowList", "one", size=1),
+        custom_resource(GROUP, "AllowList", "one", size=1),
         list_of(namespace("render-listed"), config_map("item", "render-listed")),
         list_of({"metadata": {"name": "typed-item"}, "data": {"key": "value"}}, kind="ConfigMapList"),
         list_of(config_map("outer-item"), list_of(config_map("inner-item"))),
@@ -111,7 +111,7 @@ def runs(new_engine: Callable[[], Engine]) -> Runs:
     pods = pod_with_mode("old-octal", "0644") + pod_with_mode("new-octal", "0o644")
     for name, text in {"stream.yaml": STREAM, "pods.yaml": pods, **SPARSE_FILES}.items():
         engine.repository.write(f"{ADDON}/{name}", text)
-    return Runs(engine.preview(), engine.sync().synced(), engine.sync().synced())
+    return Runs(engine.preview(), engine.sync().assert_synced(), engine.sync().assert_synced())
 
 
 @pytest.mark.case("B11", "B17")
@@ -126,9 +126,9 @@ def test_lists_are_expanded_and_empty_documents_are_skipped(runs: Runs, kube: Ku
 @pytest.mark.case("B16")
 @pytest.mark.usefixtures("runs")
 def test_stream_is_split_only_at_document_markers(kube: Kube) -> None:
-    texts = [kube.get("configmap", name, ADDON)["data"]["text"] for name in ("first", "second", "third")]
+    values = [kube.get("configmap", name, ADDON)["data"]["text"] for name in ("first", "second", "third")]
 
-    assert texts == ["---\n-----BEGIN X-----\n# ---\nend\n", "a --- b", "c"]
+    assert values == ["---\n-----BEGIN X-----\n# ---\nend\n", "a --- b", "c"]
 
 
 @pytest.mark.case("B14")
@@ -142,7 +142,7 @@ def test_octal_modes_are_read_as_kubectl_reads_them(runs: Runs, kube: Kube) -> N
 
 @pytest.mark.case("B04")
 def test_object_with_unknown_hook_is_skipped_with_a_warning(runs: Runs, kube: Kube) -> None:
-    assert "is left out for its unknown hook after-lunch" in runs.preview.output
+    assert "skipped because of unknown hook event after-lunch" in runs.preview.output
     assert kube.find("configmap", "unknown-hook", ADDON) is None
 
 
@@ -151,13 +151,13 @@ def test_object_with_unknown_hook_is_skipped_with_a_warning(runs: Runs, kube: Ku
 @pytest.mark.long
 def test_custom_resource_with_items_field_is_reported_instead_of_dropped(engine: Engine) -> None:
     """The API server reads any object with `items` as a list and rejects it."""
-    engine.repository.addon("render-items", {**custom(GROUP, "AllowList", "two", size=2), "items": []})
+    engine.repository.addon("render-items", {**custom_resource(GROUP, "AllowList", "two", size=2), "items": []})
 
     run = engine.sync()
 
     assert run["render-items"].actions.keys() == {"Namespace render-items", "AllowList render-items/two"}
     assert run.phases["render-items"] == "Error"
-    assert "AllowList render-items/two" in run.why("render-items")
+    assert "AllowList render-items/two" in run.message("render-items")
 
 
 @pytest.mark.case("B14")
@@ -169,6 +169,6 @@ def test_invalid_octal_mode_is_an_error_that_names_the_field(engine: Engine, kub
     run = engine.sync()
 
     assert run.phases["render-octal"] == "Error"
-    assert "Pod render-octal/not-octal" in run.why("render-octal")
-    assert "defaultMode" in run.why("render-octal")
+    assert "Pod render-octal/not-octal" in run.message("render-octal")
+    assert "defaultMode" in run.message("render-octal")
     assert kube.find("pod", "not-octal", "render-octal") is None

@@ -1,4 +1,4 @@
-"""Rendered objects are applied and pruned in the right namespace, or in none if their kind is cluster-scoped."""
+"""Rendered objects are applied and pruned in the correct namespace, or in none if their kind is cluster-scoped."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from local_cluster import Cluster
 from tests.support.chart_repository import write_chart
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom, custom_kind, namespace, service
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, namespace, service
 
 GROUP = "namespaces.render.example.com"
 
 
 def cluster_role(name: str) -> Object:
     rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}]
-    head = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole"}
-    return {**head, "metadata": {"name": name}, "rules": rules}
+    type_meta = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole"}
+    return {**type_meta, "metadata": {"name": name}, "rules": rules}
 
 
 def unbound_policy(name: str) -> Object:
@@ -47,25 +47,25 @@ def test_default_namespace_comes_from_the_definition_and_not_from_the_kubeconfig
     write_chart(engine.repository.path, addon, "1.0.0", {"templates/stays.yaml": json.dumps(config_map("stays"))})
     objects = [service("unplaced"), cluster_role(addon), config_map("placed", "render-elsewhere")]
     engine.repository.write(f"{addon}/templates/goes.yaml", objects)
-    staying = [f"Namespace {addon}", f"ConfigMap {addon}/stays"]
-    going = [f"ClusterRole {addon}", "ConfigMap render-elsewhere/placed", f"Service {addon}/unplaced"]
+    remaining = [f"Namespace {addon}", f"ConfigMap {addon}/stays"]
+    removed = [f"ClusterRole {addon}", "ConfigMap render-elsewhere/placed", f"Service {addon}/unplaced"]
 
-    def found() -> list[bool]:
-        places = [("service", "unplaced", addon), ("clusterrole", addon, ""), ("cm", "placed", "render-elsewhere")]
-        return [kube.find(*place) is not None for place in places]
+    def check_existence() -> list[bool]:
+        keys = [("service", "unplaced", addon), ("clusterrole", addon, ""), ("cm", "placed", "render-elsewhere")]
+        return [kube.find(*key) is not None for key in keys]
 
-    first = engine.sync().synced()
+    first = engine.sync().assert_synced()
 
-    assert first[addon].actions == dict.fromkeys(staying + going, "create")
-    assert kube.inventory(addon).keys() == {*staying, *going}
-    assert all(found())
+    assert first[addon].actions == dict.fromkeys(remaining + removed, "create")
+    assert kube.inventory(addon).keys() == {*remaining, *removed}
+    assert all(check_existence())
     assert engine.preview().counts(addon) == {"unchanged": 5}
 
     engine.repository.remove(f"{addon}/templates/goes.yaml")
-    second = engine.sync().synced()
+    second = engine.sync().assert_synced()
 
-    assert second[addon].pruned == going
-    assert not any(found())
+    assert second[addon].pruned == removed
+    assert not any(check_existence())
     assert kube.find("configmap", "stays", addon)
     assert not [request for request in first.requests + second.requests if request.namespace == "render-context"]
 
@@ -74,24 +74,24 @@ def test_default_namespace_comes_from_the_definition_and_not_from_the_kubeconfig
 @pytest.mark.long
 def test_namespace_that_kustomize_adds_to_a_cluster_scoped_object_is_dropped(engine: Engine, kube: Kube) -> None:
     addon = "render-scoped"
-    crd = custom_kind(GROUP, "ClusterThing")
+    crd = custom_resource_definition(GROUP, "ClusterThing")
     crd["spec"]["scope"] = "Cluster"
     kinds = ["ClusterRole", "ClusterThing", "ValidatingAdmissionPolicy"]
-    scoped = [cluster_role(addon), custom(GROUP, "ClusterThing", addon, size=1), unbound_policy(addon)]
+    scoped = [cluster_role(addon), custom_resource(GROUP, "ClusterThing", addon, size=1), unbound_policy(addon)]
     engine.repository.addon(addon, crd, config_map("stays"), *scoped)
     engine.repository.write(f"{addon}/kustomization.yaml", [{"namespace": addon, "resources": ["objects.yaml"]}])
-    staying = [f"Namespace {addon}", f"ConfigMap {addon}/stays", f"CustomResourceDefinition clusterthings.{GROUP}"]
-    going = [f"{kind} {addon}" for kind in kinds]
+    remaining = [f"Namespace {addon}", f"ConfigMap {addon}/stays", f"CustomResourceDefinition clusterthings.{GROUP}"]
+    removed = [f"{kind} {addon}" for kind in kinds]
 
-    first = engine.sync().synced()
+    first = engine.sync().assert_synced()
 
-    assert f"ClusterThing {addon} has no namespace, the one given is ignored" in first.output
-    assert kube.inventory(addon).keys() == {*staying, *going}
+    assert f"ignoring the namespace of cluster-scoped ClusterThing {addon}" in first.output
+    assert kube.inventory(addon).keys() == {*remaining, *removed}
     assert all(kube.find(kind, addon) for kind in kinds)
     assert engine.preview().counts(addon) == {"unchanged": 6}
 
     engine.repository.addon(addon, crd, config_map("stays"))
-    second = engine.sync().synced()
+    second = engine.sync().assert_synced()
 
-    assert second[addon].pruned == going
+    assert second[addon].pruned == removed
     assert not any(kube.find(kind, addon) for kind in kinds)

@@ -9,14 +9,15 @@ from typing import Any
 
 import pytest
 
-from tests.integration.render.chart_folders import chart_addon
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
+from tests.integration.render.chart_directories import chart_addon
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object, title
-from tests.support.logged_programs import take_calls
+from tests.support.logged_binaries import pop_logged_calls
 from tests.support.objects import config_map, deployment
 
-PLAIN, BUILT, CHART = "patched-plain", "patched-kustomization", "patched-chart"
-PREFIXES = {PLAIN: "", BUILT: "a-", CHART: ""}
+PLAIN, KUSTOMIZED, CHART = "patched-plain", "patched-kustomization", "patched-chart"
+PREFIXES = {PLAIN: "", KUSTOMIZED: "a-", CHART: ""}
 HOOK = "helm.sh/hook"
 UNTOUCHED = {"mode": "0644", "text": "a \nb\n"}
 
@@ -45,7 +46,7 @@ class State:
 
 @pytest.fixture(scope="module")
 def states(new_engine: Callable[[], Engine], kube: Kube) -> dict[str, State]:
-    """A preview, two syncs, and a sync after the shared patch file changed and one target was mistyped."""
+    """Run a preview, two syncs, and a sync after the shared patch file changed and one target was mistyped."""
     engine = new_engine()
     repository = engine.repository
 
@@ -53,14 +54,14 @@ def states(new_engine: Callable[[], Engine], kube: Kube) -> dict[str, State]:
         result = engine.sync(check=check, diff=check)
         selector = f"rendimiento.ai/addon in ({','.join(PREFIXES)})"
         live = [*kube.list("deployment", selector), *kube.list("configmap", selector)]
-        return State(result, take_calls(engine.directory), {title(each): each for each in live})
+        return State(result, pop_logged_calls(engine.directory), {title(manifest): manifest for manifest in live})
 
     repository.write("shared/replicas.json", json.dumps(set_replicas(2)))
     shared = {"path": "shared/replicas.json", "target": {"kind": "Deployment"}}
     objects = [deployment("app"), config_map("untouched", data=UNTOUCHED)]
     repository.addon(PLAIN, *objects, patches=[image_patch("app"), shared])
-    repository.addon(BUILT, *objects, patches=[image_patch("a-app"), shared])
-    repository.write(f"{BUILT}/kustomization.yaml", [{"resources": ["objects.yaml"], "namePrefix": "a-"}])
+    repository.addon(KUSTOMIZED, *objects, patches=[image_patch("a-app"), shared])
+    repository.write(f"{KUSTOMIZED}/kustomization.yaml", [{"resources": ["objects.yaml"], "namePrefix": "a-"}])
     hooks = [config_map(name, annotations={HOOK: "post-install"}) for name in ("former-hook", "hook")]
     patches = [
         image_patch("app"),
@@ -69,18 +70,18 @@ def states(new_engine: Callable[[], Engine], kube: Kube) -> dict[str, State]:
         inline([{"op": "remove", "path": "/metadata/annotations/helm.sh~1hook"}], target={"name": "former-hook"}),
     ]
     chart_addon(repository, CHART, {"templates/a.yaml": objects + hooks}, skipHooks=True, patches=patches)
-    found = {"preview": run(check=True), "first": run(), "second": run()}
+    initial = {"preview": run(check=True), "first": run(), "second": run()}
 
     mistyped = inline(set_replicas(3), target={"kind": "Deploy"})
     repository.addon(PLAIN, deployment("app"), patches=[image_patch("app"), mistyped])
     repository.write("shared/replicas.json", json.dumps(set_replicas(1)))
-    return found | {"changed": run()}
+    return initial | {"changed": run()}
 
 
 @pytest.mark.parametrize(("addon", "prefix"), PREFIXES.items(), ids=list(PREFIXES))
 def test_merge_and_json_patches_change_only_their_targets(states: dict[str, State], addon: str, prefix: str) -> None:
     first = states["first"]
-    first.run.synced(addon)
+    first.run.assert_synced(addon)
     spec = first.objects[f"Deployment {addon}/{prefix}app"]["spec"]
 
     assert (spec["replicas"], spec["template"]["spec"]["containers"][0]["image"]) == (2, "patched")
@@ -106,9 +107,9 @@ def test_patched_render_is_cached(states: dict[str, State]) -> None:
 
 def test_changed_patch_file_updates_every_addon_that_uses_it(states: dict[str, State]) -> None:
     changed = states["changed"]
-    changed.run.synced(BUILT, CHART)
+    changed.run.assert_synced(KUSTOMIZED, CHART)
 
-    for addon in (BUILT, CHART):
+    for addon in (KUSTOMIZED, CHART):
         assert changed.objects[f"Deployment {addon}/{PREFIXES[addon]}app"]["spec"]["replicas"] == 1
 
 
@@ -116,10 +117,8 @@ def test_patch_target_without_a_match_is_an_error_and_changes_nothing(states: di
     status, objects = kube.addon(PLAIN)["status"], states["changed"].objects
 
     assert status["phase"] == "Error"
-    assert status["message"].startswith(f"add-on {PLAIN}: addons/")
-    assert status["message"].endswith(
-        f"/{PLAIN}.yaml: patches[1]: its target selects no object. "
-        "Correct target: each of its fields has to match, as a regular expression, from end to end."
-    )
+    assert states["changed"].run.reason(PLAIN) == Code.RENDER_FAILED
+    assert status["message"].startswith("addons/")
+    assert f"/{PLAIN}.yaml: patches[1]: the target matches no object" in status["message"]
     assert objects[f"Deployment {PLAIN}/app"]["spec"]["replicas"] == 2
     assert f"ConfigMap {PLAIN}/untouched" in objects

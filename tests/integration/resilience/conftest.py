@@ -1,4 +1,4 @@
-"""Fixtures for disturbing the syncs of a scenario."""
+"""Fixtures for injecting faults into the syncs of a scenario."""
 
 from __future__ import annotations
 
@@ -22,18 +22,18 @@ def new_scenario(new_engine: Callable[[], Engine], kube: Kube) -> Callable[[str]
 
 @pytest.fixture(scope="module")
 def expected(new_scenario: Callable[[str], Scenario], request: pytest.FixtureRequest) -> list[Expected]:
-    """The result of each version of an undisturbed scenario."""
+    """Return the result of each version of a scenario without faults."""
     scenario = new_scenario(request.path.stem.replace("_", "-"))
     results = []
     for commit in scenario.versions:
         commit()
-        run = sync_in_child(scenario.engine).synced()
+        run = sync_in_child(scenario.engine).assert_synced()
         results.append(Expected(scenario.snapshot().state, run.writes))
     return results
 
 
 @pytest.fixture
 def proxy(cluster: Cluster, tmp_path: Path) -> Iterator[FaultProxy]:
-    """A proxy in front of the cluster. It injects no faults until its `plan` is set."""
+    """Start a proxy in front of the cluster. It injects no faults until its `policy` is set."""
     with FaultProxy(cluster.kubeconfig, tmp_path) as proxy:
         yield proxy

@@ -1,6 +1,6 @@
 """An add-on in two versions that create, update, recreate, adopt and prune objects.
 
-However its syncs are disturbed, the final state must equal that of undisturbed syncs, object by object.
+After any fault, every object must end up in the same state as after syncs without faults.
 """
 
 from __future__ import annotations
@@ -11,20 +11,20 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.liveness import is_gone
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.process_liveness import has_process_exited
 from tests.support.audit import Requests
 from tests.support.engine import Engine
 from tests.support.kube import Kube, Object, conditions, inventory, title
-from tests.support.objects import config_map, custom, custom_kind, secret, service
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, secret, service
 
-OWNER = "rendimiento.ai/addon"
+OWNER_LABEL = "rendimiento.ai/addon"
 _KINDS = ("configmaps", "secrets", "services", "deployments", "serviceaccounts", "roles", "rolebindings")
-_CHANGING = ("uid", "resourceVersion", "creationTimestamp", "generation", "managedFields", "selfLink")
+_VOLATILE_METADATA = ("uid", "resourceVersion", "creationTimestamp", "generation", "managedFields", "selfLink")
 
 
 @dataclass(frozen=True)
 class Expected:
-    """The final state and the number of write requests of an undisturbed sync of one version."""
+    """The final state and the number of write requests after syncing one version without faults."""
 
     state: dict[str, Any]
     writes: int
@@ -32,7 +32,7 @@ class Expected:
 
 @dataclass(frozen=True)
 class Scenario:
-    """`name` is the name of the add-on, its namespace and its API group."""
+    """An add-on with two versions. Its namespace and API group are named after it."""
 
     name: str
     engine: Engine
@@ -41,10 +41,9 @@ class Scenario:
     @property
     def versions(self) -> tuple[Callable[[], None], ...]:
         """The functions that commit each version."""
-        return self.first, self.second
+        return self.commit_first_version, self.commit_second_version
 
-    def first(self) -> None:
-        """Commit the first version."""
+    def commit_first_version(self) -> None:
         self._commit(
             config_map("changed", data={"key": "old", "leaves": "with the second version"}),
             config_map("stays"),
@@ -53,15 +52,15 @@ class Scenario:
             secret("pruned", data={"key": "swordfish-old"}),
             service("stays"),
             *self._workload("old"),
-            custom_kind(self.group, "Thing"),
-            custom(self.group, "Thing", "changed", size=1, color="red"),
-            custom(self.group, "Thing", "pruned", size=1),
+            custom_resource_definition(self.group, "Thing"),
+            custom_resource(self.group, "Thing", "changed", size=1, color="red"),
+            custom_resource(self.group, "Thing", "pruned", size=1),
         )
 
-    def second(self) -> None:
+    def commit_second_version(self) -> None:
         """Create an object with kubectl, and commit the second version, which adopts it."""
-        found = config_map("adopted", self.name, {"key": "kubectl's", "goes": "with the adoption"})
-        self.kube.kubectl("apply", "-f", "-", text=json.dumps(found))
+        existing = config_map("adopted", self.name, {"key": "kubectl's", "goes": "with the adoption"})
+        self.kube.kubectl("apply", "-f", "-", text=json.dumps(existing))
         self._commit(
             config_map("changed", data={"key": "new"}),
             config_map("stays"),
@@ -71,10 +70,10 @@ class Scenario:
             secret("created", data={"key": "swordfish-new"}),
             service("stays"),
             *self._workload("new"),
-            custom_kind(self.group, "Thing"),
-            custom_kind(self.group, "Other"),
-            custom(self.group, "Thing", "changed", size=2),
-            custom(self.group, "Other", "created", size=1),
+            custom_resource_definition(self.group, "Thing"),
+            custom_resource_definition(self.group, "Other"),
+            custom_resource(self.group, "Thing", "changed", size=2),
+            custom_resource(self.group, "Other", "created", size=1),
         )
 
     @property
@@ -83,37 +82,39 @@ class Scenario:
 
     def snapshot(self) -> Snapshot:
         """Read the add-on's objects, Addon resource and lock."""
-        selector = f"{OWNER}={self.name}"
-        found = [each for kind in ("namespaces", "crd") for each in self.kube.list(kind, selector)]
-        defined = [each["metadata"]["name"] for each in found if each["kind"] == "CustomResourceDefinition"]
-        for kind in (*_KINDS, *filter(self.kube.serves, defined)):
-            found += self.kube.list(kind, selector, self.name)
+        selector = f"{OWNER_LABEL}={self.name}"
+        objects = [manifest for kind in ("namespaces", "crd") for manifest in self.kube.list(kind, selector)]
+        crd_names = [
+            manifest["metadata"]["name"] for manifest in objects if manifest["kind"] == "CustomResourceDefinition"
+        ]
+        for kind in (*_KINDS, *filter(self.kube.serves, crd_names)):
+            objects += self.kube.list(kind, selector, self.name)
         return Snapshot(
             self.name,
-            {title(each): each for each in found},
+            {title(manifest): manifest for manifest in objects},
             self.kube.find("radd", self.name) or {},
             self.kube.find("lease", f"addon-{self.name}", "rendimiento-system"),
         )
 
-    def repeated(self, requests: Requests) -> list[str]:
+    def list_repeated_writes(self, requests: Requests) -> list[str]:
         """Return the objects that were created or deleted more often than the two versions require."""
-        done = Counter(
-            ("create" if each.code == 201 else "delete", each.resource, each.name)
-            for each in requests.writes
-            if (self.name == each.namespace or each.name == self.name or each.name.endswith(f".{self.group}"))
-            and not each.on_record
-            and (each.code == 201 or (each.verb == "delete" and each.code < 300))
+        counts = Counter(
+            ("create" if request.code == 201 else "delete", request.resource, request.name)
+            for request in requests.writes
+            if (self.name == request.namespace or request.name == self.name or request.name.endswith(f".{self.group}"))
+            and not request.is_for_addon_resource
+            and (request.code == 201 or (request.verb == "delete" and request.code < 300))
         )
         allowed = {("create", "configmaps", "replaced"): 2}
-        return [" ".join(write) for write, times in done.items() if times > allowed.get(write, 1)]
+        return [" ".join(write) for write, times in counts.items() if times > allowed.get(write, 1)]
 
     def _commit(self, *objects: Object) -> None:
         self.engine.repository.addon(self.name, *objects, adopt=True, allowAdoptChanges=True)
         self.engine.repository.commit_changes()
 
     def _replaced(self, version: str) -> Object:
-        made = config_map("replaced", data={"key": version}, annotations={"rendimiento.ai/replace": "true"})
-        return {**made, "immutable": True}
+        manifest = config_map("replaced", data={"key": version}, annotations={"rendimiento.ai/replace": "true"})
+        return {**manifest, "immutable": True}
 
     def _workload(self, version: str) -> list[Object]:
         rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"] if version == "old" else ["get", "list"]}]
@@ -156,39 +157,46 @@ class Snapshot:
     def state(self) -> dict[str, Any]:
         """The snapshot without names, UIDs and times, for comparison with that of another scenario."""
         status = self.addon.get("status") or {}
-        kept: dict[str, Any] = {
-            "objects": {name: _normalized(each) for name, each in self.live.items()},
+        state: dict[str, Any] = {
+            "objects": {name: _normalized(manifest) for name, manifest in self.live.items()},
             "inventory": inventory(self.addon),
             "phase": status.get("phase"),
             "message": status.get("message"),
             "conditions": conditions(self.addon),
             "locked": self._is_locked,
         }
-        alike: dict[str, Any] = json.loads(json.dumps(kept).replace(self.name, "NAME"))
-        return alike
+        normalized: dict[str, Any] = json.loads(json.dumps(state).replace(self.name, "NAME"))
+        return normalized
 
     @property
     def _is_locked(self) -> bool:
         """True if a live process holds the lock. The lock of a killed run stays until the next change."""
-        return self.lease is not None and not is_gone(self.lease["metadata"]["annotations"]["rendimiento.ai/process"])
+        return self.lease is not None and not has_process_exited(
+            self.lease["metadata"]["annotations"]["rendimiento.ai/process"]
+        )
 
     @property
-    def without_inventory(self) -> set[str]:
+    def untracked_objects(self) -> set[str]:
         """The labeled objects that are missing from the inventory."""
         return self.live.keys() - inventory(self.addon).keys()
 
     @property
     def uids(self) -> dict[str, str]:
-        return {name: each["metadata"]["uid"] for name, each in self.live.items()}
+        return {name: manifest["metadata"]["uid"] for name, manifest in self.live.items()}
 
 
 def _normalized(live: Object) -> Object:
-    metadata = {name: value for name, value in live["metadata"].items() if name not in _CHANGING}
+    metadata = {name: value for name, value in live["metadata"].items() if name not in _VOLATILE_METADATA}
     managers = {
-        (each["manager"], each["operation"], each.get("subresource", ""), json.dumps(each["fieldsV1"], sort_keys=True))
-        for each in live["metadata"].get("managedFields") or []
+        (
+            entry["manager"],
+            entry["operation"],
+            entry.get("subresource", ""),
+            json.dumps(entry["fieldsV1"], sort_keys=True),
+        )
+        for entry in live["metadata"].get("managedFields") or []
         # Controllers write at unpredictable times.
-        if each["manager"] in ("rendimiento-addons", "kubectl-client-side-apply")
+        if entry["manager"] in ("rendimiento-addons", "kubectl-client-side-apply")
     }
     rest = {name: value for name, value in live.items() if name not in ("status", "metadata")}
     if live["kind"] == "Service":

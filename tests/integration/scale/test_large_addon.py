@@ -25,7 +25,7 @@ INVENTORY_BYTES_PER_OBJECT = 500
 
 
 @dataclass(frozen=True)
-class Reported:
+class RunWithReports:
     """A run with its Markdown preview and its JSON plan."""
 
     run: ChildRun
@@ -35,11 +35,11 @@ class Reported:
 
 @dataclass(frozen=True)
 class Runs:
-    small: Reported
-    preview: Reported
-    install: Reported
-    unchanged: Reported
-    changed: Reported
+    small: RunWithReports
+    preview: RunWithReports
+    install: RunWithReports
+    unchanged: RunWithReports
+    changed: RunWithReports
 
 
 def objects(count: int, text: str) -> list[Object]:
@@ -55,10 +55,10 @@ def runs(new_engine: Callable[[], Engine]) -> Runs:
     engine = new_engine()
     markdown, plan = engine.directory / "preview.md", engine.directory / "plan.json"
 
-    def run(count: int, text: str = TEXT, *, check: bool = True) -> Reported:
+    def run(count: int, text: str = TEXT, *, check: bool = True) -> RunWithReports:
         engine.repository.addon("large", *objects(count, text), wait=0)
-        result = sync_in_child(engine, check=check, diff=True, preview_file=markdown, plan_file=plan).succeeded()
-        return Reported(result, markdown.read_text(), json.loads(plan.read_text()))
+        result = sync_in_child(engine, check=check, diff=True, preview_file=markdown, plan_file=plan).assert_succeeded()
+        return RunWithReports(result, markdown.read_text(), json.loads(plan.read_text()))
 
     return Runs(run(FEW), run(MANY), run(MANY, check=False), run(MANY), run(MANY, f"{TEXT}one more line\n"))
 
@@ -74,12 +74,12 @@ def test_summary_counts_every_object_of_a_large_addon(runs: Runs) -> None:
     assert runs.changed.run.counts("large")["updated"] == CONFIG_MAPS
 
 
-def test_output_is_bounded_and_reports_what_was_cut(runs: Runs) -> None:
+def test_output_is_bounded_and_reports_truncation(runs: Runs) -> None:
     for large in (runs.preview, runs.install, runs.changed):
         assert len(large.run.output) < 2_000_000
         assert "more objects" in large.run.output
         assert len(large.markdown.encode()) <= 60_000
-    assert "**Cut" in runs.preview.markdown
+    assert "**Truncated" in runs.preview.markdown
     assert len(runs.unchanged.run.output.splitlines()) < MANY / 10
 
 

@@ -9,9 +9,9 @@ import pytest
 
 from tests.support import sampling
 from tests.support.audit import Audit, Requests
-from tests.support.clusters import bootstrap, connect, engine_for, running_cluster
+from tests.support.clusters import bootstrap, connect, create_engine, running_cluster
 from tests.support.kube import wait_until
-from tests.support.objects import config_map, custom_kind
+from tests.support.objects import config_map, custom_resource_definition
 
 pytestmark = [pytest.mark.long, pytest.mark.case("B62")]
 
@@ -24,7 +24,7 @@ DISCOVERY = re.compile(r"/(version|openapi/.*|api|apis|api/[^/]+|apis/[^/]+(/[^/
 class Syncs:
     """The requests of four syncs of an add-on: with one object, a few, many, and many again."""
 
-    one: Requests
+    single: Requests
     few: Requests
     many: Requests
     unchanged: Requests
@@ -32,29 +32,33 @@ class Syncs:
 
 @pytest.fixture(scope="module")
 def syncs(tmp_path_factory: pytest.TempPathFactory) -> Syncs:
-    """Uses its own cluster, because so many CRDs would slow down other tests."""
+    """Use a separate cluster, because so many CRDs would slow down other tests."""
     directory = tmp_path_factory.mktemp("scale")
     with running_cluster(directory) as cluster:
         bootstrap(cluster)
         kube = connect(cluster)
-        kube.create(*(custom_kind(f"g{number % GROUPS}.example.com", f"Kind{number}") for number in range(KINDS)))
+        kube.create(
+            *(custom_resource_definition(f"g{number % GROUPS}.example.com", f"Kind{number}") for number in range(KINDS))
+        )
         wait_until(lambda: kube.serves(f"Kind{KINDS - 1}"), "the CRDs are served")
-        engine = engine_for(cluster, directory, Audit(cluster.audit_log, kube))
+        engine = create_engine(cluster, directory, Audit(cluster.audit_log, kube))
 
         def sync(objects: int) -> Requests:
             engine.repository.addon("many", *(config_map(f"number-{number}") for number in range(objects)))
-            return engine.sync().synced().requests
+            return engine.sync().assert_synced().requests
 
         return Syncs(sync(1), sync(FEW), sync(MANY), sync(MANY))
 
 
 def config_map_requests(requests: Requests) -> int:
-    return sum(each.resource == "configmaps" and each.namespace == "many" for each in requests)
+    return sum(request.resource == "configmaps" and request.namespace == "many" for request in requests)
 
 
 def test_discovery_takes_three_requests_per_run(syncs: Syncs) -> None:
-    for requests in (syncs.one, syncs.few, syncs.many, syncs.unchanged):
-        paths = [each.entry["requestURI"] for each in requests if DISCOVERY.fullmatch(each.entry["requestURI"])]
+    for requests in (syncs.single, syncs.few, syncs.many, syncs.unchanged):
+        paths = [
+            request.entry["requestURI"] for request in requests if DISCOVERY.fullmatch(request.entry["requestURI"])
+        ]
         schemas = [path for path in paths if path.startswith("/openapi/")]
         assert sorted(path for path in paths if path not in schemas) == ["/api", "/apis", "/version"]
         assert len(schemas) <= 2, "schemas are only needed for objects that cannot be dry-run yet"

@@ -1,4 +1,4 @@
-"""Bare repositories that stand in for a git server."""
+"""Bare repositories that replace a git server in tests."""
 
 from __future__ import annotations
 

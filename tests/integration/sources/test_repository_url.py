@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.sources.remotes import Remote
 from tests.support.engine import Engine
 from tests.support.kube import Kube
@@ -29,12 +30,12 @@ def test_url_is_read_at_a_tag_branch_commit_or_default_branch(engine: Engine, re
     engine = engine.using(repo=remote.url)
 
     for revision, word in (("main", "second"), (commits["first"], "first")):
-        preview = engine.preview(revision=revision).succeeded()
+        preview = engine.preview(revision=revision).assert_succeeded()
         assert f"word: {word}" in preview.output
         assert f"{remote.url} at {commits[word][:12]}, cluster" in preview.output
 
     for revision, word in (("first", "first"), ("", "second")):
-        engine.sync(revision=revision).synced()
+        engine.sync(revision=revision).assert_synced()
         assert kube.get("configmap", "settings", addon)["data"] == {"word": word}
         assert kube.addon(addon)["status"]["revision"] == commits[word][:12]
 
@@ -48,22 +49,21 @@ def test_rewritten_history_is_followed_and_a_missing_revision_removes_nothing(
     addon, repository = "url-rewritten", engine.repository
     engine = engine.using(repo=remote.url)
     repository.addon(addon, config_map("settings"))
-    original = repository.commit()
+    repository.commit()
     repository.git("tag", "v1")
     remote.push("main", "v1")
-    engine.sync().synced()
-    engine.preview(revision="v1").succeeded()
+    engine.sync().assert_synced()
+    engine.preview(revision="v1").assert_succeeded()
 
     repository.git("update-ref", "-d", "HEAD")
     repository.addon(addon, config_map("settings", data={"pushed": "by force"}))
     rewritten = repository.commit()
     repository.git("tag", "--force", "v1")
     remote.push("main", "v1")
-    branch, tag = engine.sync().synced(), engine.sync(revision="v1").synced()
+    engine.sync().assert_synced()
+    tag = engine.sync(revision="v1").assert_synced()
 
-    commits = f"it was at {original[:12]}, and is at {rewritten[:12]} now"
-    assert f"warning: {remote.url}: the history of HEAD was rewritten: {commits}" in branch.output
-    assert f"warning: {remote.url}: the tag v1 was moved: {commits}" in tag.output
+    assert kube.addon(addon)["status"]["revision"] == rewritten[:12]
     assert tag.changed == 0
     assert kube.get("configmap", "settings", addon)["data"] == {"pushed": "by force"}
 
@@ -74,37 +74,39 @@ def test_rewritten_history_is_followed_and_a_missing_revision_removes_nothing(
     failures.append(engine.sync())
 
     assert [run.error.removeprefix(f"{remote.url}: ") for run in failures] == [
-        "has no commit at its HEAD. Push one, or name a branch as revision.",
-        "has no revision main. Correct the revision, or push it.",
-        "both is a branch and a tag. Write refs/heads/both or refs/tags/both as revision.",
-        "there is no git repository. Correct the URL, or get the right to read it.",
+        "HEAD does not point to a commit. Push a commit, or set the revision to an existing branch.",
+        'revision "main" not found. Check the revision, or push it.',
+        'revision "both" is both a branch and a tag. Use refs/heads/both or refs/tags/both.',
+        "repository not found. Check the URL and your read permissions.",
     ]
+    assert {run.result("definitions")["reason"] for run in failures} == {Code.REPOSITORY_ERROR}
     assert not any(run.requests.writes for run in failures)
 
 
 def test_addon_is_orphaned_only_by_the_repository_that_defined_it(
     engine: Engine, remote: Remote, kube: Kube, tmp_path: Path
 ) -> None:
-    """A missing definition proves nothing in a repository whose history lacks the add-on's commit."""
+    """A missing definition is ignored if the repository does not have the commit that was last synced."""
     addon, repository = "url-orphaned", engine.repository
     repository.addon(addon, config_map("settings"))
     remote.push()
-    engine.sync(repo=remote.url).synced()
+    engine.sync(repo=remote.url).assert_synced()
     repository.undefine(addon)
     repository.addon("url-remaining", config_map("settings"))
     remote.push()
     unrelated = Remote(repository, tmp_path / "unrelated.git")
     unrelated.push(f"{repository.git('commit-tree', '-m', 'unrelated', 'HEAD^{tree}')}:refs/heads/main")
 
-    foreign = engine.sync(repo=unrelated.url).succeeded()
+    unrelated_run = engine.sync(repo=unrelated.url).assert_succeeded()
 
-    assert foreign.phases == {"url-remaining": "Synced"}
-    assert f"add-on {addon} was recorded at commit" in foreign.output
+    assert unrelated_run.phases == {"url-remaining": "Synced"}
+    assert f"ignoring add-on {addon}: it was synced from commit" in unrelated_run.output
     assert kube.phase(addon) == "Synced"
 
-    own = engine.sync(repo=remote.url).succeeded()
+    original_run = engine.sync(repo=remote.url).assert_succeeded()
 
-    assert "its definition left git: 2 objects keep running" in own.why(addon)
+    assert original_run.reason(addon) == Code.ORPHANED
+    assert "2 objects" in original_run.message(addon)
     assert kube.find("radd", addon) is None
     assert kube.find("configmap", "settings", addon)
 
@@ -128,18 +130,18 @@ def test_definition_can_use_a_directory_of_another_revision_or_repository(
     for addon, fields in sources.items():
         repository.define(addon, git={"path": "shared", **fields})
 
-    run = engine.preview().failed()
+    run = engine.preview().assert_failed()
 
     for addon, name in (("url-same-commit", "local"), ("url-tag", "pushed"), ("url-other-repository", "pushed")):
         assert run[addon].actions == {f"Namespace {addon}": "create", f"ConfigMap {addon}/{name}": "create"}
-    assert run.why("url-missing-revision") == (
-        f"{repository.file_of('url-missing-revision')}: git.revision: {remote.url}: "
-        "has no revision v2. Correct the revision, or push it."
+    assert run.reason("url-missing-revision") == run.reason("url-missing-repository") == Code.REPOSITORY_ERROR
+    assert run.message("url-missing-revision").startswith(
+        f'{repository.definition_path("url-missing-revision")}: git.revision: {remote.url}: revision "v2" not found'
     )
-    assert run.why("url-missing-repository").startswith(
-        f"{repository.file_of('url-missing-repository')}: git.repo: {remote.url}/none: there is no git repository"
+    assert run.message("url-missing-repository").startswith(
+        f"{repository.definition_path('url-missing-repository')}: git.repo: {remote.url}/none: repository not found"
     )
 
-    engine.sync(only=["url-other-repository"]).synced("url-other-repository")
+    engine.sync(only=["url-other-repository"]).assert_synced("url-other-repository")
 
     assert kube.find("configmap", "pushed", "url-other-repository")

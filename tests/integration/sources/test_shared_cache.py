@@ -15,12 +15,13 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.sources.remotes import Remote
 from tests.support.audit import Audit
 from tests.support.chart_repository import ChartRepository
 from tests.support.engine import Engine
 from tests.support.kube import Kube
-from tests.support.logged_programs import take_calls
+from tests.support.logged_binaries import pop_logged_calls
 from tests.support.objects import config_map
 from tests.support.summary import Summary
 
@@ -52,7 +53,7 @@ def start_child() -> subprocess.Popen[bytes]:
     )
 
 
-def sync_in(child: subprocess.Popen[bytes], engine: Engine, **options: Any) -> bytes:
+def sync_in_child(child: subprocess.Popen[bytes], engine: Engine, **options: Any) -> bytes:
     """Run a sync in the child and return its pickled summary."""
     with child:
         try:
@@ -63,7 +64,7 @@ def sync_in(child: subprocess.Popen[bytes], engine: Engine, **options: Any) -> b
 
 def sync_twice_concurrently(engine: Engine, **options: Any) -> list[Summary]:
     with ThreadPoolExecutor(2) as pool:
-        return list(pool.map(lambda _: pickle.loads(sync_in(start_child(), engine, **options)), range(2)))
+        return list(pool.map(lambda _: pickle.loads(sync_in_child(start_child(), engine, **options)), range(2)))
 
 
 def preview_until_killed(engine: Engine, subcommand: str) -> None:
@@ -73,12 +74,12 @@ def preview_until_killed(engine: Engine, subcommand: str) -> None:
     helm = shlex.quote(engine.variables["helm"])
     wrapper.write_text(f'#!/bin/sh\n{helm} "$@" || exit\n[ "$1" != {subcommand} ] || kill -KILL {child.pid}\n')
     wrapper.chmod(0o755)
-    sync_in(child, engine.using(helm=wrapper), check=True)
+    sync_in_child(child, engine.using(helm=wrapper), check=True)
     assert child.returncode == -signal.SIGKILL
 
 
-def leave_git_locks(repository: Path, clones: Path) -> None:
-    """Create the leftovers of a killed git: lock files, and a partial clone in the cache."""
+def create_stale_git_locks(repository: Path, clones: Path) -> None:
+    """Simulate a killed git process: create lock files, and a partial clone in the cache."""
     partial = clones / "clone-half"
     (partial / "objects").mkdir(parents=True, exist_ok=True)
     for directory in (repository, partial):
@@ -90,11 +91,11 @@ def test_concurrent_previews_fill_an_empty_cache(engine: Engine, charts: ChartRe
     define_charts(engine, charts, "cache-shared-a", "cache-shared-b")
 
     for run in sync_twice_concurrently(engine, check=True):
-        run.succeeded()
+        run.assert_succeeded()
 
-    take_calls(engine.directory)
-    engine.preview().succeeded()
-    assert take_calls(engine.directory) == []
+    pop_logged_calls(engine.directory)
+    engine.preview().assert_succeeded()
+    assert pop_logged_calls(engine.directory) == []
 
 
 def test_sync_succeeds_after_runs_were_killed_while_filling_the_cache(
@@ -105,13 +106,13 @@ def test_sync_succeeds_after_runs_were_killed_while_filling_the_cache(
     for subcommand in ("repo", "pull", "template"):
         preview_until_killed(engine, subcommand)
 
-    engine.sync().synced(*addons)
+    engine.sync().assert_synced(*addons)
 
     for addon in addons:
         assert kube.get("configmap", "settings", addon)["data"] == {"release": addon}
-    take_calls(engine.directory)
-    engine.sync().synced()
-    assert take_calls(engine.directory) == []
+    pop_logged_calls(engine.directory)
+    engine.sync().assert_synced()
+    assert pop_logged_calls(engine.directory) == []
 
 
 @pytest.mark.case("B52")
@@ -123,7 +124,7 @@ def test_concurrent_syncs_apply_once_despite_stale_git_locks(
     remote = Remote(repository, tmp_path / "gitops.git")
     repository.addon(addon, config_map("changes"), config_map("first"))
     remote.push()
-    engine.sync(repo=remote.url).synced()
+    engine.sync(repo=remote.url).assert_synced()
     [clones] = Path(engine.variables["cache_dir"], "repositories").iterdir()
 
     for repo, git_directory, old, new in (
@@ -132,7 +133,7 @@ def test_concurrent_syncs_apply_once_despite_stale_git_locks(
     ):
         repository.addon(addon, config_map("changes", data={"repo": repo}), config_map(new))
         remote.push()
-        leave_git_locks(git_directory.resolve(), clones)
+        create_stale_git_locks(git_directory.resolve(), clones)
         mark = audit.mark()
 
         runs = sync_twice_concurrently(engine, repo=repo)
@@ -140,16 +141,16 @@ def test_concurrent_syncs_apply_once_despite_stale_git_locks(
         writes = audit.since(mark).writes
         failed = [run for run in runs if run.error]
         assert len(failed) < 2, runs[0].output
-        assert all("holds the lock since" in run.why(addon) for run in failed), failed[0].output
+        assert all(run.reason(addon) == Code.LOCKED for run in failed), failed[0].output
         assert kube.phase(addon) == "Synced"
         assert kube.get("configmap", "changes", addon)["data"] == {"repo": repo}
         config_maps = {f"ConfigMap {addon}/{name}" for name in ("changes", new)}
         assert kube.inventory(addon).keys() == {f"Namespace {addon}", *config_maps}
-        changes = [f"{each.verb} {each.name}" for each in writes.on_objects if each.namespace == addon]
+        changes = [f"{request.verb} {request.name}" for request in writes.on_objects if request.namespace == addon]
         assert sorted(changes) == [f"delete {old}", "patch changes", f"patch {new}"]
-        locks = [each.verb for each in writes.of("leases", f"addon-{addon}") if each.code < 300]
+        locks = [request.verb for request in writes.for_object("leases", f"addon-{addon}") if request.code < 300]
         assert [verb for verb in locks if verb in ("create", "delete")] == ["create", "delete"] * (2 - len(failed))
 
-    # The user's checkout is left alone, and the cached clone is replaced.
+    # The user's checkout is not modified, and the cached clone is replaced.
     assert (repository.path / ".git/index.lock").exists()
     assert not list((clones / "current").resolve().glob("*.lock"))

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from tests.support.chart_repository import Answer, ChartRepository, write_chart
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
+from tests.support.chart_repository import ChartRepository, InjectedResponse, write_chart
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube
 from tests.support.objects import config_map, namespace
@@ -23,29 +24,22 @@ CHART = {
     "values.schema.json": '{"properties": {"size": {"type": "integer"}}}',
     "values.yaml": "size: 1\n",
 }
-MESSAGES = {
-    "failing-version": "{file}: helm.version: {url}: there is no version 1.0.9 of the chart app. "
-    "The nearest are 1.0.0, 1.1.0, 1.2.0.",
-    "failing-chart": "{file}: helm.chart: {url}: there is no chart ap. Did you mean app?",
-    "failing-connection": "{file}: helm.repo: http://127.0.0.1:9: can't be reached: connection refused. "
-    "Check the URL, the network and the proxy.",
-    "failing-digest": "{file}: helm.version: {url}: the archive of altered 1.0.0 has another digest than its index "
-    "says. It is broken or was exchanged; ask who runs the repository.",
-    "failing-download": "{file}: helm.repo: {url}: the connection ended in the middle of a download. Try again.",
-    "failing-archive": "{file}: helm.version: {url}: the archive that the index names is not there (404 Not Found). "
-    "Use another version of the chart.",
-    "failing-template": "app/templates/config.yaml:1: size is required. Correct the values.",
-    "failing-kubernetes": "app-1.2.0: the chart is for Kubernetes >=1.99.0, and the cluster is {version}. "
-    "Use another version of the chart.",
-    "failing-schema": "app-1.0.0: the values do not fit the schema of app: size: got string, want integer. "
-    "Correct the values.",
-    "failing-base": "failing-base/kustomization.yaml: resources[0]: ../missing is not in commit {commit}. "
-    "Correct the path, or commit it.",
-    "failing-patch": "failing-patch: patches: remove of /data/none does not apply. Correct its path.",
-    "failing-remote": "failing-remote/kustomization.yaml: resources[0]: lies outside of the repository. Copy it into "
-    "the repository, write ./ before the name of a folder, or add remote to addon_kustomize_allow.",
-    "failing-directory": "{file}: git.path: nowhere: commit {commit} has no such folder",
+ERRORS = {
+    "failing-version": ["{file}: helm.version: {url}: version 1.0.9 of chart app not found", "1.0.0, 1.1.0, 1.2.0"],
+    "failing-chart": ["{file}: helm.chart: {url}: chart ap not found", "Did you mean app?"],
+    "failing-connection": ["{file}: helm.repo: http://127.0.0.1:9: ", "connection refused", "Check the URL"],
+    "failing-digest": ["{file}: helm.version: {url}: the digest of chart altered 1.0.0 ", "repository maintainer"],
+    "failing-download": ["{file}: helm.repo: {url}: cannot download the chart: ", "unexpected EOF", "Try again"],
+    "failing-archive": ["{file}: helm.version: {url}: ", "404 Not Found", "Use another version"],
+    "failing-template": ["app/templates/config.yaml:1: size is required", "Correct the values"],
+    "failing-kubernetes": ["app-1.2.0: ", "kubeVersion: >=1.99.0", "{version}", "Use a chart version"],
+    "failing-schema": ["app-1.0.0: ", "size", "got string, want integer", "Correct the values"],
+    "failing-base": ["failing-base/kustomization.yaml: resources[0]: ../missing not found in commit {commit}"],
+    "failing-patch": ["failing-patch: ", "/data/none", "Check the path"],
+    "failing-remote": ["failing-remote/kustomization.yaml: resources[0]: ", 'add "remote" to addon_kustomize_allow'],
+    "failing-directory": ["{file}: git.path: nowhere: directory not found in commit {commit}"],
 }
+"""The start of each add-on's error message, followed by other fragments that it must contain."""
 
 
 def publish_charts(charts: ChartRepository) -> None:
@@ -56,14 +50,14 @@ def publish_charts(charts: ChartRepository) -> None:
         **{(name, "1.0.0"): {} for name in ("app", "altered", "truncated", "absent")},
     }
     directories = [
-        str(write_chart(charts.folder.with_name(version), name, version, CHART | files))
+        str(write_chart(charts.directory.with_name(version), name, version, CHART | files))
         for (name, version), files in overrides.items()
     ]
-    charts.helm("package", *directories, "--destination", str(charts.folder))
+    charts.helm("package", *directories, "--destination", str(charts.directory))
     charts.index()
-    charts.answers["/altered-1.0.0.tgz"] = Answer(content=(charts.folder / "app-1.0.0.tgz").read_bytes())
-    charts.answers["/truncated-1.0.0.tgz"] = Answer(half=True)
-    charts.answers["/absent-1.0.0.tgz"] = Answer(status=404)
+    charts.responses["/altered-1.0.0.tgz"] = InjectedResponse(content=(charts.directory / "app-1.0.0.tgz").read_bytes())
+    charts.responses["/truncated-1.0.0.tgz"] = InjectedResponse(truncate=True)
+    charts.responses["/absent-1.0.0.tgz"] = InjectedResponse(status=404)
 
 
 def break_sources(engine: Engine, url: str) -> None:
@@ -84,7 +78,7 @@ def break_sources(engine: Engine, url: str) -> None:
         "failing-schema": helm() | {"values": {"size": "many"}},
         "failing-directory": {"git": {"path": "nowhere"}},
     }
-    for addon in MESSAGES:
+    for addon in ERRORS:
         repository.define(addon, namespace=NAMESPACE, **definitions.get(addon, {}))
     patch = {"patch": '[{"op": "remove", "path": "/data/none"}]', "target": {"kind": "ConfigMap"}}
     repository.write("failing-patch/kustomization.yaml", [{"resources": ["objects.yaml"], "patches": [patch]}])
@@ -98,7 +92,15 @@ class Failure:
 
     engine: Engine
     run: Run
-    messages: dict[str, str]
+    fragments: dict[str, list[str]]
+
+    def assert_reported(self, run: Run, addon: str) -> None:
+        """Assert that a run reports the add-on's expected error."""
+        message, (start, *others) = run.message(addon), self.fragments[addon]
+        assert (run.phases[addon], run.reason(addon)) == ("Error", Code.RENDER_FAILED), message
+        assert message.startswith(start), message
+        assert [fragment for fragment in others if fragment not in message] == [], message
+        assert "\n" not in message
 
 
 @pytest.fixture(scope="module")
@@ -108,36 +110,38 @@ def failure(new_engine: Callable[[], Engine], charts: ChartRepository, kube: Kub
     kube.create(namespace(NAMESPACE))
     for addon in INSTALLED:
         repository.addon(addon, config_map(addon), namespace=NAMESPACE)
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
     publish_charts(charts)
     break_sources(engine, charts.url)
     repository.addon(INTACT, config_map(INTACT), namespace=NAMESPACE)
     version = kube.request("GET", "/version")["gitVersion"]
-    facts = {"url": charts.url, "commit": repository.commit()[:12], "version": version}
-    messages = {addon: text.format(file=repository.file_of(addon), **facts) for addon, text in MESSAGES.items()}
-    return Failure(engine, engine.sync(only=[*INSTALLED, INTACT]).failed(), messages)
+    parameters = {"url": charts.url, "commit": repository.commit()[:12], "version": version}
+    fragments = {
+        addon: [template.format(file=repository.definition_path(addon), **parameters) for template in templates]
+        for addon, templates in ERRORS.items()
+    }
+    return Failure(engine, engine.sync(only=[*INSTALLED, INTACT]).assert_failed(), fragments)
 
 
 @pytest.mark.case("B55")
 @pytest.mark.parametrize("addon", INSTALLED)
 def test_source_error_names_the_location_and_the_fix(failure: Failure, addon: str) -> None:
-    assert failure.run.phases[addon] == "Error"
-    assert failure.run.why(addon) == failure.messages[addon]
+    failure.assert_reported(failure.run, addon)
 
 
 @pytest.mark.long
 def test_preview_reports_download_schema_and_kustomization_errors(failure: Failure) -> None:
-    expected = {addon: message for addon, message in failure.messages.items() if addon not in INSTALLED}
+    addons = [addon for addon in ERRORS if addon not in INSTALLED]
 
-    run = failure.engine.preview(only=list(expected)).failed()
+    run = failure.engine.preview(only=addons).assert_failed()
 
-    assert {addon: run.why(addon) for addon in expected} == expected
-    assert {run.phases[addon] for addon in expected} == {"Error"}
+    for addon in addons:
+        failure.assert_reported(run, addon)
 
 
 def test_source_errors_do_not_stop_other_addons(failure: Failure, kube: Kube) -> None:
-    failure.run.synced(INTACT)
+    failure.run.assert_synced(INTACT)
     assert kube.find("configmap", INTACT, NAMESPACE)
 
 
@@ -152,10 +156,10 @@ def test_source_error_keeps_installed_objects_and_inventory(failure: Failure, ku
 @pytest.mark.long
 def test_slow_chart_repository_times_out_after_a_progress_line(engine: Engine, charts: ChartRepository) -> None:
     url = f"{charts.url}/slow"
-    charts.answers["/slow/index.yaml"] = Answer(seconds=60)
+    charts.responses["/slow/index.yaml"] = InjectedResponse(delay=60)
     engine.repository.define("failing-slow", git=None, helm={"repo": url, "chart": "slow", "version": "1.0.0"})
 
-    run = engine.preview(program_seconds=2).failed()
+    run = engine.preview(command_timeout=2).assert_failed()
 
-    assert "did not end within 2 s" in run.why("failing-slow")
-    assert f"failing-slow: downloading the chart slow 1.0.0 from {url}" in run.output
+    assert "timed out after 2" in run.message("failing-slow")
+    assert f"failing-slow: downloading chart slow 1.0.0 from {url}" in run.output

@@ -13,15 +13,15 @@ import pytest
 from tests.support.chart_repository import ChartRepository, write_chart
 from tests.support.engine import Engine, Run
 from tests.support.kube import Kube, Object
-from tests.support.logged_programs import take_calls
-from tests.support.objects import config_map, custom_kind
+from tests.support.logged_binaries import pop_logged_calls
+from tests.support.objects import config_map, custom_resource_definition
 
 NAMESPACE = "source-kinds"
 PROVIDER, CONSUMER = "source-provider", "source-consumer"
 DIRECTORY, OVERLAY, PLAIN = "source-directory", "source-overlay", "source-plain"
 ADDONS = (PROVIDER, CONSUMER, DIRECTORY, OVERLAY, PLAIN)
 
-FACTS = """
+RELEASE_INFO = """
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ .Release.Name }}}
@@ -67,15 +67,15 @@ def engine(new_engine: Callable[[], Engine]) -> Engine:
 
 @pytest.fixture(scope="module")
 def states(engine: Engine, charts: ChartRepository, kube: Kube) -> dict[str, State]:
-    """A preview, two syncs, a sync with one changed value, and a sync with an empty cache."""
+    """Run a preview, two syncs, a sync with one changed value, and a sync with an empty cache."""
     repository = engine.repository
 
     def run(**options: Any) -> State:
-        result = engine.sync(**options).succeeded()
-        data = {each["metadata"]["name"]: each["data"] for each in kube.list("configmap", namespace=NAMESPACE)}
-        addons = {each["metadata"]["name"]: each for each in kube.list("radd")}
+        result = engine.sync(**options).assert_succeeded()
+        data = {item["metadata"]["name"]: item["data"] for item in kube.list("configmap", namespace=NAMESPACE)}
+        addons = {item["metadata"]["name"]: item for item in kube.list("radd")}
         commit = repository.git("rev-parse", "--short=12", "HEAD")
-        return State(result, commit, take_calls(engine.directory), data, addons)
+        return State(result, commit, pop_logged_calls(engine.directory), data, addons)
 
     def define_provider(color: str) -> None:
         helm = {"repo": charts.url, "chart": "provider", "version": "1.2.3"}
@@ -85,16 +85,20 @@ def states(engine: Engine, charts: ChartRepository, kube: Kube) -> dict[str, Sta
     def dependent(*others: str) -> dict[str, Any]:
         return {"namespace": NAMESPACE, "dependsOn": [PROVIDER, *others]}
 
-    crd = json.dumps(custom_kind("sources.example.com", "Sourced"))
-    charts.add("provider", "1.2.3", {"crds/a.yaml": crd, "templates/a.yaml": FACTS, "values.yaml": "color: default\n"})
+    crd = json.dumps(custom_resource_definition("sources.example.com", "Sourced"))
+    charts.add(
+        "provider", "1.2.3", {"crds/a.yaml": crd, "templates/a.yaml": RELEASE_INFO, "values.yaml": "color: default\n"}
+    )
     define_provider("a {{ template }}")
 
-    charts.add("consumer", "1.0.0", {"templates/a.yaml": FACTS})
+    charts.add("consumer", "1.0.0", {"templates/a.yaml": RELEASE_INFO})
     consumer = {"repo": charts.url, "chart": "consumer", "version": "1.0.0"}
     repository.define(CONSUMER, **dependent(), git=None, helm=consumer, releaseName="other-name")
 
     values = {"common.yaml": "color: common\n", "prod.yaml": "color: prod\n"}
-    write_chart(repository.path, "chart", "0.0.1", {"templates/a.yaml": FACTS, "templates/b.yaml": COMPUTED, **values})
+    write_chart(
+        repository.path, "chart", "0.0.1", {"templates/a.yaml": RELEASE_INFO, "templates/b.yaml": COMPUTED, **values}
+    )
     git = {"path": "chart", "valuesFiles": [f"chart/{name}" for name in values]}
     repository.define(DIRECTORY, **dependent(PLAIN), git=git)
 
@@ -103,12 +107,12 @@ def states(engine: Engine, charts: ChartRepository, kube: Kube) -> dict[str, Sta
     repository.write("app/overlays/prod/kustomization.yaml", [KUSTOMIZATION])
     repository.define(OVERLAY, **dependent(), git={"path": "app/overlays/prod"})
 
-    repository.addon(PLAIN, custom_kind("plain.sources.example.com", "Other"), **dependent())
+    repository.addon(PLAIN, custom_resource_definition("plain.sources.example.com", "Other"), **dependent())
 
-    found = {"preview": run(check=True, diff=True), "first": run(), "second": run()}
+    results = {"preview": run(check=True, diff=True), "first": run(), "second": run()}
     define_provider("new")
-    found["changed"] = run()
-    return found | {"uncached": run(cache_dir=engine.directory / "empty" / "cache", only=[PROVIDER, OVERLAY])}
+    results["changed"] = run()
+    return results | {"uncached": run(cache_dir=engine.directory / "empty" / "cache", only=[PROVIDER, OVERLAY])}
 
 
 @pytest.mark.smoke
@@ -175,13 +179,13 @@ def test_changed_value_renders_and_updates_only_its_addon(states: dict[str, Stat
     assert changed.calls == ["helm template"]
     assert changed.data[PROVIDER]["color"] == "new"
     assert counts.pop(PROVIDER) == {"updated": 1, "unchanged": 2}
-    assert {column for each in counts.values() for column in each} == {"unchanged"}
+    assert {column for row in counts.values() for column in row} == {"unchanged"}
 
 
 def test_sync_with_an_empty_cache_renders_again_but_writes_nothing(states: dict[str, State]) -> None:
     uncached = states["uncached"]
 
-    uncached.run.synced(PROVIDER, OVERLAY)
+    uncached.run.assert_synced(PROVIDER, OVERLAY)
     assert {"helm template", "kustomize build"} <= set(uncached.calls)
     assert uncached.run.changed == 0
     assert not uncached.run.requests.writes

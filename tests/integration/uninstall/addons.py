@@ -1,4 +1,4 @@
-"""Helpers for uninstall tests. The ConfigMap `app` stands for the add-on's software."""
+"""Helpers for uninstall tests. The ConfigMap `app` represents the add-on's software."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from tests.integration.prune.deletion import FINALIZER, is_intact
 from tests.support.engine import Engine, Run
 from tests.support.hook_objects import hook
 from tests.support.kube import Kube, Object
-from tests.support.objects import config_map, custom
+from tests.support.objects import config_map, custom_resource
 
 STATE_NAMESPACE = "rendimiento-system"
 
 
 def install(engine: Engine, name: str, *objects: Object, **fields: Any) -> None:
     engine.repository.addon(name, config_map("app"), *objects, **fields)
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
 
 def is_running(kube: Kube, name: str) -> bool:
@@ -38,7 +38,7 @@ def instant_hook(name: str, event: str) -> Object:
 
 def database(group: str, name: str, namespace: str | None = None) -> Object:
     """Return a custom resource with a finalizer."""
-    manifest = custom(group, "Database", name, namespace, size=1)
+    manifest = custom_resource(group, "Database", name, namespace, size=1)
     manifest["metadata"]["finalizers"] = [FINALIZER]
     return manifest
 
@@ -46,4 +46,4 @@ def database(group: str, name: str, namespace: str | None = None) -> Object:
 def operations(run: Run) -> list[str]:
     """Return the hooks that the run created and the objects that it deleted, in order."""
     writes = run.requests.writes.on_objects
-    return [f"{each.verb} {each.name}" for each in writes if each.verb in ("create", "delete") and each.code < 300]
+    return [f"{write.verb} {write.name}" for write in writes if write.verb in ("create", "delete") and write.code < 300]

@@ -1,9 +1,10 @@
-"""An uninstall runs the delete hooks of the applied version, and stops if they fail or are unknown."""
+"""An uninstall runs the delete hooks of the applied revision, and stops if they fail or are unknown."""
 
 from __future__ import annotations
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from tests.integration.prune.deletion import LABEL
 from tests.integration.uninstall.addons import (
     STATE_NAMESPACE,
@@ -15,14 +16,14 @@ from tests.integration.uninstall.addons import (
     skip_hooks,
 )
 from tests.support.engine import Engine, stop_after_apply
-from tests.support.hook_objects import at_work, bare_pod, hook
+from tests.support.hook_objects import bare_pod, call_during_next_hook, hook
 from tests.support.kube import Kube, wait_until
-from tests.support.objects import config_map, custom, custom_kind, namespace
+from tests.support.objects import config_map, custom_resource, custom_resource_definition, namespace
 
 GUARD = instant_hook("guard", "pre-delete")
 
 
-def delete_applied_version(kube: Kube, name: str) -> None:
+def delete_applied_revision(kube: Kube, name: str) -> None:
     kube.delete("secret", f"addon-{name}-applied", STATE_NAMESPACE)
 
 
@@ -31,20 +32,23 @@ def test_failed_pre_delete_hook_stops_uninstall_and_returning_definition_cancels
     install(engine, name, instant_hook("backup", "pre-delete"), hook(bare_pod("guard", "fail"), "pre-delete"))
     request_uninstall(engine, kube, name)
 
-    assert f"Pod {name}/guard" in engine.sync()[name].failure
+    first_attempt = engine.sync()
+
+    assert first_attempt.reason(name) == Code.HOOK_FAILED
+    assert f"Pod {name}/guard" in first_attempt[name].error
     assert (kube.phase(name), is_running(kube, name)) == ("Error", True)
 
     # This setting must not carry over to the next uninstall.
     skip_hooks(kube, name)
     engine.repository.git("revert", "--no-edit", "HEAD")
 
-    assert not engine.sync().synced().requests.writes.on_objects
+    assert not engine.sync().assert_synced().requests.writes.on_objects
     assert "rendimiento.ai/uninstall" not in kube.addon(name)["metadata"]["annotations"]
 
     request_uninstall(engine, kube, name)
     second_attempt = engine.sync()
 
-    assert second_attempt[name].failure
+    assert second_attempt.reason(name) == Code.HOOK_FAILED
     assert "create backup" in operations(second_attempt), "the backup of the first attempt is out of date"
 
 
@@ -59,15 +63,20 @@ def test_pre_delete_hook_may_delete_crds_and_change_objects(
         wait_until(lambda: not kube.serves(f"settings.{group}"), "the kind is no longer served")
         kube.annotate("configmap", "kept", {"helm.sh/resource-policy": "keep"}, name)
 
-    objects = custom_kind(group, "Setting"), custom(group, "Setting", "one", size=1), config_map("kept")
+    objects = (
+        custom_resource_definition(group, "Setting"),
+        custom_resource(group, "Setting", "one", size=1),
+        config_map("kept"),
+    )
     install(engine, name, *objects, hook(bare_pod("cleanup"), "pre-delete"))
     request_uninstall(engine, kube, name)
     digest = engine.preview()[name].plan.digest
-    at_work(monkeypatch, clean_up)
+    call_during_next_hook(monkeypatch, clean_up)
 
     run = engine.sync(expect_digest=digest)
 
-    assert run.why(name).startswith("uninstalled: 1 object deleted, 2 kept")
+    assert run.reason(name) == Code.UNINSTALLED
+    assert "deleted 1 object, kept 2" in run.message(name)
     assert list(run[name].kept) == [f"ConfigMap {name}/kept", f"Namespace {name}"]
 
 
@@ -81,7 +90,7 @@ def test_pre_delete_hook_may_delete_crds_and_change_objects(
     ],
 )
 @pytest.mark.long
-def test_uninstall_runs_hooks_of_applied_versions(engine: Engine, kube: Kube, upgrade: str, hooks: list[str]) -> None:
+def test_uninstall_runs_hooks_of_applied_revisions(engine: Engine, kube: Kube, upgrade: str, hooks: list[str]) -> None:
     name = f"uninstall-upgrade-{upgrade}"
     install(engine, name, instant_hook("old", "pre-delete"))
     check = [hook(bare_pod("check", "fail"), "pre-upgrade")] if upgrade == "failed" else []
@@ -95,15 +104,16 @@ def test_uninstall_runs_hooks_of_applied_versions(engine: Engine, kube: Kube, up
 
     run = engine.sync()
 
-    assert run[name].outcome.dropped
-    assert [each for each in operations(run) if each.startswith("create")] == [f"create {each}" for each in hooks]
+    assert run[name].result.resource_deleted
+    created = [operation for operation in operations(run) if operation.startswith("create")]
+    assert created == [f"create {hook_name}" for hook_name in hooks]
     assert not kube.list("configmaps", f"{LABEL}={name}")
 
 
 def assert_uninstall_runs_guard(engine: Engine, kube: Kube, name: str) -> None:
     request_uninstall(engine, kube, name)
     run = engine.sync()
-    assert run[name].outcome.dropped
+    assert run[name].result.resource_deleted
     assert operations(run) == ["create guard", "delete app"]
 
 
@@ -143,10 +153,10 @@ def test_sync_saves_missing_delete_hooks_again(engine: Engine, kube: Kube, trigg
         kube.patch("radd", name, {"status": {"deleteHooks": None}}, subresource="status")
     else:
         kube.annotate_addon(
-            name, uninstall=engine.repository.git("rev-parse", f"HEAD:{engine.repository.file_of(name)}")
+            name, uninstall=engine.repository.git("rev-parse", f"HEAD:{engine.repository.definition_path(name)}")
         )
-    delete_applied_version(kube, name)
-    engine.sync().synced()
+    delete_applied_revision(kube, name)
+    engine.sync().assert_synced()
 
     assert_uninstall_runs_guard(engine, kube, name)
 
@@ -157,13 +167,13 @@ def test_unknown_delete_hooks_block_uninstall_until_skipped(engine: Engine, kube
     request_uninstall(engine, kube, name)
 
     kube.patch("secret", f"addon-{name}-applied", {"data": {"version": "AAAA"}}, STATE_NAMESPACE)
-    damaged = engine.sync()
-    delete_applied_version(kube, name)
+    corrupt = engine.sync()
+    delete_applied_revision(kube, name)
     missing = engine.sync()
 
-    for run in (damaged, missing):
+    for run in (corrupt, missing):
         assert run.phases == {name: "Blocked"}
-        assert "its delete hooks are not known" in run.why(name)
+        assert run.reason(name) == Code.DELETE_HOOKS_UNKNOWN
     assert (kube.phase(name), is_running(kube, name)) == ("Blocked", True)
 
     skip_hooks(kube, name)
@@ -172,10 +182,10 @@ def test_unknown_delete_hooks_block_uninstall_until_skipped(engine: Engine, kube
 
 
 @pytest.mark.long
-def test_addon_without_hooks_is_uninstalled_without_its_applied_version(engine: Engine, kube: Kube) -> None:
+def test_addon_without_hooks_is_uninstalled_without_its_applied_revision(engine: Engine, kube: Kube) -> None:
     name = "uninstall-no-hooks"
     install(engine, name)
-    delete_applied_version(kube, name)
+    delete_applied_revision(kube, name)
     request_uninstall(engine, kube, name)
 
     assert engine.sync()[name].pruned == [f"ConfigMap {name}/app"]

@@ -8,7 +8,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.plan_schema import PLAN_DOCUMENT_SCHEMA
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
 from local_cluster import Cluster
 from tests.integration.prune.deletion import FINALIZER, api_service, is_intact, remove_finalizers, uid, with_timeouts
@@ -21,9 +21,16 @@ from tests.integration.uninstall.addons import (
     request_uninstall,
 )
 from tests.support.engine import Engine
-from tests.support.identities import account, grant, rule
+from tests.support.identities import grant, rule, service_account_user
 from tests.support.kube import Kube
-from tests.support.objects import config_map, custom_kind, deployment, volume, volume_claim
+from tests.support.objects import (
+    config_map,
+    custom_resource_definition,
+    deployment,
+    persistent_volume,
+    persistent_volume_claim,
+)
+from tests.support.plan_schema import PLAN_JSON_SCHEMA
 
 
 def test_operator_is_previewed_uninstalled_and_reinstalled(
@@ -34,34 +41,39 @@ def test_operator_is_previewed_uninstalled_and_reinstalled(
     webhooks = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration"}
     repository.addon(
         name,
-        *(custom_kind(group, "Database"), database(group, "orders"), deployment("operator")),
-        *(volume(name), volume_claim("data", volume=name), {**webhooks, "metadata": {"name": name}}),
+        *(custom_resource_definition(group, "Database"), database(group, "orders"), deployment("operator")),
+        *(
+            persistent_volume(name),
+            persistent_volume_claim("data", volume=name),
+            {**webhooks, "metadata": {"name": name}},
+        ),
         *(instant_hook(event, event) for event in ("pre-install", "pre-upgrade", "pre-delete", "post-delete")),
         prune=False,
         maxDelete=0,
     )
-    engine.sync().synced()
+    engine.sync().assert_synced()
     kube.create(database(group, "foreign", name))
     pvc = uid(kube, "pvc", "data", name)
     platform = engine.using(
-        kubeconfig=cluster.kubeconfig_of("platform"), impersonate=account(STATE_NAMESPACE, "rendimiento-addons")
+        kubeconfig=cluster.get_kubeconfig("platform"),
+        impersonate=service_account_user(STATE_NAMESPACE, "rendimiento-addons"),
     )
     plan_file, preview_file = tmp_path / "plan.json", tmp_path / "preview.md"
 
-    preview = platform.preview(only=[name], rehearse_uninstall=[name], plan_file=plan_file, preview_file=preview_file)
+    preview = platform.preview(only=[name], preview_uninstall=[name], plan_file=plan_file, preview_file=preview_file)
 
-    assert not preview.succeeded().requests.writes
+    assert not preview.assert_succeeded().requests.writes
     for line in (
-        f"goes: Deployment {name}/operator",
-        f"stays: PersistentVolumeClaim {name}/data (protected kind",
-        f"stays: CustomResourceDefinition {databases} (protected kind",
-        f"stays: ConfigMap {name}/pre-install (left by a hook)",
-        f"waits: Database {name}/orders has finalizers ({FINALIZER}); it is deleted before its operator",
+        f"delete: Deployment {name}/operator",
+        f"keep: PersistentVolumeClaim {name}/data (protected kind",
+        f"keep: CustomResourceDefinition {databases} (protected kind",
+        f"keep: ConfigMap {name}/pre-install (created by a hook)",
+        f"will wait: Database {name}/orders has finalizers ({FINALIZER}); it is deleted before its operator",
         f"will hang: Database {name}/foreign",
     ):
         assert line in preview.output
     assert f"will hang: Database {name}/foreign" in preview_file.read_text()
-    jsonschema.validate(json.loads(plan_file.read_text()), PLAN_DOCUMENT_SCHEMA)
+    jsonschema.validate(json.loads(plan_file.read_text()), PLAN_JSON_SCHEMA)
 
     assert platform.call(addon_mark_uninstall, name=[name])["changed"]
     assert kube.addon(name)["metadata"]["annotations"]["rendimiento.ai/uninstall"] == repository.undefine(name)
@@ -69,38 +81,43 @@ def test_operator_is_previewed_uninstalled_and_reinstalled(
     operator_was_running: list[bool] = []
 
     def finalize(line: str) -> None:
-        if f"waiting until these are gone: Database {name}/orders" in line and not operator_was_running:
+        if f"waiting for Database {name}/orders" in line and not operator_was_running:
             operator_was_running.append(is_intact(kube, "deployment", "operator", name))
             remove_finalizers(kube, databases, "orders", name)
 
-    run = with_timeouts(platform, progress=0.1).sync(expect_plan=plan_file, on_progress=finalize).succeeded()
+    run = with_timeouts(platform, progress=0.1).sync(expect_plan=plan_file, on_progress=finalize).assert_succeeded()
 
     assert operator_was_running == [True]
     order = ["create pre-delete", f"delete {name}", "delete orders", "delete operator", "create post-delete"]
     assert operations(run) == order
-    last = [each for each in run.requests.writes if not each.on_lock][-1]
-    assert (last.verb, last.on_record) == ("delete", True)
-    assert run.why(name).startswith("uninstalled: 3 objects deleted, 4 kept")
-    assert f"stays: ConfigMap {name}/post-delete (left by a hook)" in run.output
+    last = [write for write in run.requests.writes if not write.is_for_lock][-1]
+    assert (last.verb, last.is_for_addon_resource) == ("delete", True)
+    assert run.reason(name) == Code.UNINSTALLED
+    assert "deleted 3 objects, kept 4" in run.message(name)
+    assert f"keep: ConfigMap {name}/post-delete (created by a hook)" in run.output
     assert not kube.find("secret", f"addon-{name}-applied", STATE_NAMESPACE)
     assert is_intact(kube, databases, "foreign", name)
 
     repository.git("revert", "--no-edit", "HEAD")
-    reinstall = engine.sync().synced()
+    reinstall = engine.sync().assert_synced()
 
     assert operations(reinstall) == ["delete pre-install", "create pre-install"]
     assert uid(kube, "pvc", "data", name) == pvc
     assert kube.find(databases, "orders", name)
     assert set(kube.inventory(name).values()) == {"applied"}
     history = kube.addon(name)["status"]["history"]
-    assert [each["outcome"] for each in history] == ["Synced", "Uninstalled", "Synced"]
+    assert [entry["outcome"] for entry in history] == ["Synced", "Uninstalled", "Synced"]
     assert history[1]["changes"] == {"prune": 3, "hook": 2}
 
 
 @pytest.mark.long
 def test_stuck_finalizer_keeps_operator_and_next_run_resumes_uninstall(engine: Engine, kube: Kube) -> None:
     name, group = "uninstall-stuck", "uninstall-stuck.example.com"
-    operator = custom_kind(group, "Database"), database(group, "orders"), deployment("operator", replicas=0)
+    operator = (
+        custom_resource_definition(group, "Database"),
+        database(group, "orders"),
+        deployment("operator", replicas=0),
+    )
     install(engine, name, *operator, instant_hook("before", "pre-delete"), instant_hook("after", "post-delete"))
     kube.patch("radd", name, {"spec": {"wait": 1}})
     request_uninstall(engine, kube, name)
@@ -109,13 +126,14 @@ def test_stuck_finalizer_keeps_operator_and_next_run_resumes_uninstall(engine: E
 
     assert stuck.plan.uninstall
     assert stuck.plan.uninstall.finalizers[0].startswith(f"may hang: Database {name}/orders")
-    assert f"waits for finalizers {FINALIZER}" in stuck.failure
+    assert stuck.result.code == Code.PRUNE_FAILED
+    assert FINALIZER in stuck.error
 
     remove_finalizers(kube, f"databases.{group}", "orders", name)
     kube.patch("radd", name, {"spec": {"wait": 120}})
     resumed = engine.sync()
 
-    assert resumed[name].outcome.dropped
+    assert resumed[name].result.resource_deleted
     assert operations(resumed) == ["delete operator", "create after"]
 
 
@@ -142,7 +160,8 @@ def test_dependents_block_uninstall_and_are_uninstalled_first(engine: Engine, ku
     alone = engine.sync(only=[name])
 
     assert alone.phases == {name: "Blocked"}
-    assert f"depend on it: {dependent}" in alone.why(name)
+    assert alone[name].gate == ("uninstall", Code.HAS_DEPENDENTS)
+    assert dependent in alone.message(name)
 
     request_uninstall(engine, kube, dependent)
     kube.annotate_addon(dependent, paused="true")
@@ -153,25 +172,29 @@ def test_dependents_block_uninstall_and_are_uninstalled_first(engine: Engine, ku
     assert not engine.sync().requests.writes, "the Addon resources are already up to date"
 
     kube.annotate_addon(dependent, paused=None)
-    assert [each.plan.gate for each in engine.preview().details.values()] == ["", ""]
+    assert [addon.gate for addon in engine.preview().details.values()] == [("", None), ("", None)]
     both = engine.sync()
 
-    assert both[name].outcome.dropped
-    assert both[dependent].outcome.dropped
+    assert both[name].result.resource_deleted
+    assert both[dependent].result.resource_deleted
     assert operations(both) == ["delete dependent", "delete app"]
 
 
 def test_uninstall_keeps_objects_that_move_to_another_addon_or_have_keep_policy(engine: Engine, kube: Kube) -> None:
-    name, taker = "uninstall-giver", "uninstall-taker"
+    name, new_owner = "uninstall-giver", "uninstall-taker"
     install(engine, name, config_map("moves"), config_map("kept", annotations={"helm.sh/resource-policy": "keep"}))
     before = uid(kube, "configmap", "moves", name)
     request_uninstall(engine, kube, name)
-    engine.repository.define(taker, namespace=name)
+    engine.repository.define(new_owner, namespace=name)
 
-    assert f"may have moved to add-on {taker}" in engine.sync().why(name)
+    blocked = engine.sync()
+
+    assert blocked.reason(name) == Code.UNINSTALL_BLOCKED
+    assert blocked[name].kept[f"ConfigMap {name}/moves"] == Code.MAY_HAVE_MOVED
+    assert new_owner in blocked.message(name)
     assert kube.phase(name) == "Blocked"
 
-    engine.repository.addon(taker, config_map("moves"), namespace=name)
+    engine.repository.addon(new_owner, config_map("moves"), namespace=name)
     run = engine.sync()[name]
 
     assert run.actions[f"ConfigMap {name}/moves"] == "keep"
@@ -182,7 +205,7 @@ def test_uninstall_keeps_objects_that_move_to_another_addon_or_have_keep_policy(
 
 def test_missing_permission_stops_uninstall_before_first_hook(engine: Engine, kube: Kube) -> None:
     name = "uninstall-rbac"
-    user = account(name, "limited")
+    user = service_account_user(name, "limited")
     install(engine, name, deployment("web", replicas=0), instant_hook("guard", "pre-delete"))
     kube.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "limited"}}, namespace=name)
     grant(kube, name, user, [rule("*", "*", "get list watch"), rule("", "configmaps", "*")])
@@ -190,5 +213,6 @@ def test_missing_permission_stops_uninstall_before_first_hook(engine: Engine, ku
 
     run = engine.sync(impersonate=user)
 
-    assert "deployments" in run[name].failure
+    assert run.reason(name) == Code.MISSING_PERMISSIONS
+    assert "deployments" in run[name].error
     assert not run.requests.writes.on_objects

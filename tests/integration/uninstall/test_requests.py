@@ -6,15 +6,16 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
 from tests.integration.uninstall.addons import install, is_running, request_uninstall
 from tests.support.engine import Engine
-from tests.support.hook_objects import at_work, bare_pod, hook
+from tests.support.hook_objects import bare_pod, call_during_next_hook, hook
 from tests.support.kube import Kube
 
 
 def definition_blob(engine: Engine, name: str) -> str:
-    return engine.repository.git("rev-parse", f"HEAD:{engine.repository.file_of(name)}")
+    return engine.repository.git("rev-parse", f"HEAD:{engine.repository.definition_path(name)}")
 
 
 def edit_definition(engine: Engine, name: str) -> None:
@@ -23,7 +24,7 @@ def edit_definition(engine: Engine, name: str) -> None:
 
 
 @pytest.mark.parametrize(("case", "uninstalled"), [("blob", False), pytest.param("true", True, marks=pytest.mark.long)])
-def test_only_unbound_request_survives_edit_of_definition(
+def test_only_request_for_any_version_survives_edit_of_definition(
     engine: Engine, kube: Kube, case: str, uninstalled: bool
 ) -> None:
     name = f"uninstall-edited-{case}"
@@ -32,7 +33,7 @@ def test_only_unbound_request_survives_edit_of_definition(
     edit_definition(engine, name)
     engine.repository.undefine(name)
 
-    assert engine.sync()[name].outcome.dropped
+    assert engine.sync()[name].result.resource_deleted
     assert is_running(kube, name) is not uninstalled
 
 
@@ -50,7 +51,7 @@ def test_module_requests_all_or_nothing_and_withdraws_a_request(engine: Engine, 
     assert engine.call(addon_mark_uninstall, name=[name], state="absent")["changed"]
     engine.repository.undefine(name)
 
-    assert engine.sync()[name].outcome.dropped
+    assert engine.sync()[name].result.resource_deleted
     assert is_running(kube, name)
 
 
@@ -63,30 +64,30 @@ def test_shallow_clone_compares_request_with_last_synced_definition(
     kube.annotate_addon(name, uninstall=definition_blob(engine, name))
     if definition == "edited":
         edit_definition(engine, name)
-    engine.sync().synced()
+    engine.sync().assert_synced()
     repository.undefine(name)
     repository.commit_changes()
     repository.git("clone", "--quiet", "--depth=1", f"file://{repository.path}", str(tmp_path / "shallow"))
 
-    assert engine.sync(repo=tmp_path / "shallow")[name].outcome.dropped
+    assert engine.sync(repo=tmp_path / "shallow")[name].result.resource_deleted
     assert is_running(kube, name) is (definition == "edited")
 
 
 def test_revision_that_does_not_follow_removal_uninstalls_nothing(engine: Engine, kube: Kube) -> None:
     name, repository = "uninstall-revision", engine.repository
-    repository.write(f"{repository.folder}/.gitkeep", "")
-    before_the_file = repository.commit()
+    repository.write(f"{repository.addon_path}/.gitkeep", "")
+    before_install = repository.commit()
     install(engine, name)
     request_uninstall(engine, kube, name)
 
-    assert "no commit between" in engine.sync(revision=before_the_file)[name].failure
+    assert "no commit between" in engine.sync(revision=before_install)[name].error
 
     abandoned_branch = repository.git("rev-parse", "HEAD")
     repository.git("reset", "--hard", "HEAD^")
     edit_definition(engine, name)
-    engine.sync().synced()
+    engine.sync().assert_synced()
 
-    assert "no commit between" in engine.sync(revision=abandoned_branch)[name].failure
+    assert "no commit between" in engine.sync(revision=abandoned_branch)[name].error
     assert is_running(kube, name)
 
 
@@ -95,9 +96,9 @@ def test_request_withdrawn_after_planning_deletes_nothing(engine: Engine, kube: 
     install(engine, name)
     request_uninstall(engine, kube, name)
 
-    run = engine.sync(meanwhile=lambda: kube.annotate_addon(name, uninstall=None))
+    run = engine.sync(after_planning=lambda: kube.annotate_addon(name, uninstall=None))
 
-    assert "mark for uninstall was changed" in run[name].failure
+    assert "uninstall request changed" in run[name].error
     assert is_running(kube, name)
 
 
@@ -108,9 +109,9 @@ def test_withdrawal_or_pause_during_pre_delete_hook_stops_uninstall(
     name = f"uninstall-stopped-{annotation}"
     install(engine, name, hook(bare_pod("backup"), "pre-delete"))
     request_uninstall(engine, kube, name)
-    at_work(monkeypatch, lambda: kube.annotate_addon(name, **{annotation: value}))
+    call_during_next_hook(monkeypatch, lambda: kube.annotate_addon(name, **{annotation: value}))
 
-    assert "is not uninstalled" in engine.sync()[name].failure
+    assert engine.sync().reason(name) == Code.UNINSTALL_CANCELED
     assert is_running(kube, name)
 
 
@@ -118,8 +119,11 @@ def test_approved_removal_does_not_approve_uninstall(engine: Engine, kube: Kube)
     name = "uninstall-unapproved"
     install(engine, name)
     blob = engine.repository.undefine(name)
-    digest = engine.preview()[name].outcome.digest
+    digest = engine.preview()[name].result.digest
     kube.annotate_addon(name, uninstall=blob)
 
-    assert "would be uninstalled" in engine.sync(expect_digest=digest)[name].failure
+    run = engine.sync(expect_digest=digest)
+
+    assert run.reason(name) == Code.PLAN_CHANGED
+    assert "would uninstall" in run[name].error
     assert is_running(kube, name)

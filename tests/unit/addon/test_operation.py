@@ -7,11 +7,15 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.operation import Entry, job_of, with_entry
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.operation import (
+    HistoryEntry,
+    add_history_entry,
+    detect_ci_job,
+)
 
 
-def entry(run: int, outcome: str, **more: Any) -> Entry:
-    return {"run": run, "outcome": outcome, **more}
+def entry(run: int, outcome: str, **fields: Any) -> HistoryEntry:
+    return {"run": run, "outcome": outcome, **fields}
 
 
 @pytest.mark.parametrize(
@@ -25,14 +29,16 @@ def entry(run: int, outcome: str, **more: Any) -> Entry:
         (entry(1, "Synced"), entry(2, "Synced"), None),
     ],
 )
-def test_new_history_entry_replaces_merges_or_prepends(last: Entry, new: Entry, history: list[Entry] | None) -> None:
-    assert with_entry([last], new) == (history or [new, last])
+def test_new_history_entry_replaces_merges_or_prepends(
+    last: HistoryEntry, new: HistoryEntry, history: list[HistoryEntry] | None
+) -> None:
+    assert add_history_entry([last], new) == (history or [new, last])
 
 
 @pytest.mark.parametrize(("outcome", "oldest"), [("Synced", 11), ("Error", 0)])
 def test_history_keeps_ten_entries_including_last_success(outcome: str, oldest: int) -> None:
-    history = reduce(with_entry, [entry(run, outcome, commit=run) for run in range(1, 21)], [entry(0, "Synced")])
-    assert [one["run"] for one in history] == [*range(20, 11, -1), oldest]
+    history = reduce(add_history_entry, [entry(run, outcome, commit=run) for run in range(1, 21)], [entry(0, "Synced")])
+    assert [item["run"] for item in history] == [*range(20, 11, -1), oldest]
 
 
 @pytest.mark.parametrize(
@@ -45,4 +51,4 @@ def test_history_keeps_ten_entries_including_last_success(outcome: str, oldest: 
     ],
 )
 def test_identifies_ci_job_from_environment(environment: dict[str, str], job: str) -> None:
-    assert job_of(environment) == job
+    assert detect_ci_job(environment) == job

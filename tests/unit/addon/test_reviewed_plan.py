@@ -8,18 +8,21 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.reviewed_plan import outline, read_expectation
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.reviewed_plan import (
+    build_plan_outline,
+    load_expected_plan,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import OptionError
 
-ONE, OTHER = "a" * 32, "b" * 32
+DIGEST, OTHER_DIGEST = "a" * 32, "b" * 32
 ROLE = {"group": "rbac.authorization.k8s.io", "kind": "ClusterRole", "namespace": "", "name": "x:{{ name }}"}
-ITEM = {"object": ROLE, "action": "create", "digest": OTHER, "patch": [{"value": "{{ content }}"}]}
+ITEM = {"object": ROLE, "action": "create", "digest": OTHER_DIGEST, "patch": [{"value": "{{ content }}"}]}
 ADDON = {
-    "digest": ONE,
+    "digest": DIGEST,
     "pending": True,
     "gate": "",
-    "why": "{{ reason }}",
-    "gone": [ROLE],
+    "message": "{{ reason }}",
+    "missingObjects": [ROLE],
     "items": [ITEM],
     "hooks": [ITEM],
 }
@@ -29,45 +32,52 @@ PLAN = {"schemaVersion": 1, "commit": "c", "comparable": True, "addons": {"web":
 def test_expected_plan_can_be_file_string_data_or_outline(tmp_path: Path) -> None:
     file = tmp_path / "plan.json"
     file.write_text(json.dumps(PLAN))
-    expected = read_expectation(PLAN, None)
+    expected = load_expected_plan(PLAN, None)
     assert expected is not None
-    assert expected.addons["web"].digest == ONE
-    assert [read_expectation(form, None) for form in (str(file), json.dumps(PLAN), outline(PLAN))] == [expected] * 3
+    assert expected.addons["web"].digest == DIGEST
+    assert [load_expected_plan(form, None) for form in (str(file), json.dumps(PLAN), build_plan_outline(PLAN))] == [
+        expected
+    ] * 3
 
 
 def test_plan_outline_contains_no_jinja_syntax() -> None:
-    assert "{{" not in json.dumps(outline(PLAN))
+    assert "{{" not in json.dumps(build_plan_outline(PLAN))
 
 
 @pytest.mark.parametrize(
-    ("given", "digests"),
-    [(ONE, {"": ONE}), (f"web:{ONE}, db:{OTHER}", {"web": ONE, "db": OTHER}), ({"web": ONE}, {"web": ONE}), ({}, {})],
+    ("value", "digests"),
+    [
+        (DIGEST, {"": DIGEST}),
+        (f"web:{DIGEST}, db:{OTHER_DIGEST}", {"web": DIGEST, "db": OTHER_DIGEST}),
+        ({"web": DIGEST}, {"web": DIGEST}),
+        ({}, {}),
+    ],
 )
-def test_expected_digest_can_be_string_list_or_map(given: Any, digests: dict[str, str]) -> None:
-    expected = read_expectation(None, given)
+def test_expected_digest_can_be_string_list_or_map(value: Any, digests: dict[str, str]) -> None:
+    expected = load_expected_plan(None, value)
     assert expected is not None
     assert {name: addon.digest for name, addon in expected.addons.items()} == digests
 
 
 @pytest.mark.parametrize(
-    ("plan", "digest", "reported"),
+    ("plan", "digest", "message"),
     [
-        ("", None, "addon_expect_plan: is empty"),
-        (None, "", "addon_expect_digest: is empty"),
-        (PLAN, ONE, "are both given"),
-        ("/nowhere/plan.json", None, "/nowhere/plan.json can't be read"),
-        ('{"cut', None, "is not JSON"),
-        ({}, None, "is no plan"),
-        (False, None, "is no plan"),
-        (PLAN | {"addons": ["web"]}, None, "is no plan"),
+        ("", None, "addon_expect_plan: the value is empty"),
+        (None, "", "addon_expect_digest: the value is empty"),
+        (PLAN, DIGEST, "mutually exclusive"),
+        ("/nowhere/plan.json", None, "cannot read /nowhere/plan.json"),
+        ('{"cut', None, "invalid JSON"),
+        ({}, None, "not a valid plan"),
+        (False, None, "not a valid plan"),
+        (PLAN | {"addons": ["web"]}, None, "not a valid plan"),
         (PLAN | {"comparable": False}, None, "comparable: false"),
         (PLAN | {"schemaVersion": 2}, None, "another version"),
-        (None, ONE[:12], "is not one digest"),
-        (None, f"web:{ONE},web:{OTHER}", "is not one digest"),
-        (None, {"web": None}, "is not one digest"),
-        (None, False, "is not one digest"),
+        (None, DIGEST[:12], "expected one digest"),
+        (None, f"web:{DIGEST},web:{OTHER_DIGEST}", "expected one digest"),
+        (None, {"web": None}, "expected one digest"),
+        (None, False, "expected one digest"),
     ],
 )
-def test_rejects_invalid_expected_plan_or_digest(plan: Any, digest: Any, reported: str) -> None:
-    with pytest.raises(OptionError, match=reported):
-        read_expectation(plan, digest)
+def test_rejects_invalid_expected_plan_or_digest(plan: Any, digest: Any, message: str) -> None:
+    with pytest.raises(OptionError, match=message):
+        load_expected_plan(plan, digest)

@@ -9,19 +9,43 @@ from typing import Any, Literal
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Bundle, BundleObject
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import AppliedFacts
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Plan, PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import AppliedState
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.operation import Approval
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import (
+    ApplyRequest,
+    Blockers,
+    GateResult,
+    ObjectReason,
+    OwnershipChanges,
+    Plan,
+    PlanItem,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import (
+    AddonResult,
     AppliedObject,
-    ObjectResult,
-    Outcome,
 )
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.codec import decode, encode
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import ObjectKey
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import Takeover
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.diff import ObjectDiff
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import FieldTakeover
 
 KEY = ObjectKey("apps", "Deployment", "web", "api")
-FACTS = AppliedFacts("u", "7", None, "own", "body")
+APPLIED = AppliedState("u", "7", None, "o", "d")
+REASON = Reason(Code.MOVED_TO_ADDON, addon="db")
+ITEM = PlanItem(
+    KEY,
+    "v1",
+    "update",
+    "verified",
+    notes=[REASON],
+    request=ApplyRequest(cleared_fields=[("spec", "strategy")]),
+    ownership=OwnershipChanges(takeovers=[FieldTakeover("m", "f")]),
+    blockers=Blockers(blocked_by=KEY, forbidden_action="create"),
+    diff=ObjectDiff("", "", [{"op": "add", "path": "", "value": None}]),
+    applied_state=APPLIED,
+    input_digests={"source": "s"},
+)
 
 
 @dataclass(frozen=True)
@@ -46,10 +70,10 @@ class Outer:
     [
         Outer(Inner("x", ("a", "b")), Inner("y"), [Inner("z")], {"k": Inner("w")}, {"n", "m"}, "b", {"deep": [1, {}]}),
         Outer(Inner("x")),
-        Outcome("web", phase="Error", healthy=False, planned={"create": 1}, gone=[KEY], kept=[ObjectResult(KEY, "why")],
-                applied=[AppliedObject(KEY, "v1", "create", FACTS)]),
-        Plan("web", "d", "1", True, [PlanItem(KEY, "v1", "update", "verified", takes_over=[Takeover("m", "f")],
-                                              facts=FACTS, patch=[{"op": "add", "path": "", "value": None}])], [KEY]),
+        AddonResult("web", phase="Error", code=Code.NOT_READY, healthy=False, planned_counts={"create": 1},
+                    missing_objects=[KEY], kept=[ObjectReason(KEY, REASON)],
+                    applied=[AppliedObject(KEY, "v1", "create", APPLIED)]),
+        Plan("web", "d", "1", [ITEM], [KEY], gate=GateResult("review", REASON, Approval("d", "s", ["e"]))),
         Bundle("web", "plain", "c", "v", "d", "r", [BundleObject({"a": {"b": None}}, "f.yaml", True)], warnings=["w"]),
     ],
 )  # fmt: skip
@@ -62,7 +86,7 @@ def test_decode_ignores_unknown_fields_and_defaults_missing_ones() -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "value"),
+    ("target_type", "value"),
     [
         (Outer, {}),
         (Outer, []),
@@ -71,10 +95,10 @@ def test_decode_ignores_unknown_fields_and_defaults_missing_ones() -> None:
         (Outer, {"inner": {"word": "x"}, "choice": "c"}),
         (Outer, {"inner": {"word": "x"}, "several": 5}),
         (Outer, {"inner": {"word": "x"}, "by_name": []}),
-        (list[ObjectKey], [["only", "three", "words"]]),
+        (list[ObjectKey], [["only", "three", "parts"]]),
         (Plan, {"name": "web"}),
     ],
 )
-def test_decode_raises_expected_errors_for_malformed_input(kind: Any, value: Any) -> None:
+def test_decode_raises_expected_errors_for_malformed_input(target_type: Any, value: Any) -> None:
     with pytest.raises((TypeError, ValueError, KeyError)):
-        decode(kind, value)
+        decode(target_type, value)

@@ -22,9 +22,9 @@ def test_canonical_json_is_compact_and_sorted(value: Any, text: str) -> None:
     assert canonical_json(value) == text.encode()
 
 
-@pytest.mark.parametrize(("one", "other"), [(True, 1), (1, "1"), (None, ""), ({}, []), ([1, 2], [2, 1])])
-def test_different_json_values_have_different_hashes(one: Any, other: Any) -> None:
-    assert keyed_hash(b"k", one) != keyed_hash(b"k", other)
+@pytest.mark.parametrize(("first", "second"), [(True, 1), (1, "1"), (None, ""), ({}, []), ([1, 2], [2, 1])])
+def test_different_json_values_have_different_hashes(first: Any, second: Any) -> None:
+    assert keyed_hash(b"k", first) != keyed_hash(b"k", second)
 
 
 def test_hash_depends_on_secret_key_but_not_on_map_order() -> None:

@@ -11,7 +11,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.work
 
 @dataclass
 class Poller:
-    """Polls the number of sleeps so far, on a fake clock."""
+    """A poller with a fake clock. Each read returns the number of sleeps so far."""
 
     stopped: bool = False
     sleeps: list[float] = field(default_factory=list)
@@ -21,10 +21,10 @@ class Poller:
         self.sleeps.append(seconds)
         return self.stopped
 
-    def until(self, wanted: int, timeout: float, max_interval: float = 0.0) -> int:
+    def until(self, target: int, timeout: float, max_interval: float = 0.0) -> int:
         return poll_until(
             lambda: len(self.sleeps),
-            lambda value: value == wanted,
+            lambda value: value == target,
             timeout=timeout,
             interval=2,
             max_interval=max_interval,

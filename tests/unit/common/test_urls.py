@@ -5,19 +5,19 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.urls import (
-    chart_repository_fault,
-    git_repository_fault,
+    find_chart_url_problem,
+    find_git_url_problem,
     is_scp_like,
 )
 
-CREDENTIALS = "no credentials in a URL"
-NO_CHARTS = "expected an https:// or oci:// URL"
-NO_GIT = "expected the URL of a git repository"
-QUERY = "no ? and no # in the URL of a git repository"
+CREDENTIALS = "the URL must not contain credentials"
+INVALID_CHART_URL = "expected an https:// or oci:// URL"
+INVALID_GIT_URL = "invalid git repository URL"
+QUERY = "the URL must not contain a query (?) or fragment (#)"
 
 
 @pytest.mark.parametrize(
-    ("url", "problem"),
+    ("url", "message"),
     [
         ("https://charts.example.com", ""),
         ("https://charts.example.com:8443/stable/", ""),
@@ -25,22 +25,22 @@ QUERY = "no ? and no # in the URL of a git repository"
         ("http://localhost:8080/charts", ""),
         ("http://127.0.0.1:8080/charts", ""),
         ("http://[::1]:8080/charts", ""),
-        ("https://charts.example.com/x?token=abc", "no ? and no # in the URL of a chart repository"),
-        ("https://charts.example.com/x#abc", "no ? and no # in the URL of a chart repository"),
-        ("http://charts.example.com", NO_CHARTS),
-        ("http://127.0.0.1.example.com", NO_CHARTS),
-        ("file:///srv/charts", NO_CHARTS),
-        ("charts", NO_CHARTS),
-        ("https://", NO_CHARTS),
-        ("https://$(touch x)/r", NO_CHARTS),
-        ("https://$(touch${IFS}x)/r", NO_CHARTS),
-        ("https://x%2ftest/r", NO_CHARTS),
-        ("https://x.test\\r", NO_CHARTS),
-        ("oci://x;y/r", NO_CHARTS),
+        ("https://charts.example.com/x?token=abc", QUERY),
+        ("https://charts.example.com/x#abc", QUERY),
+        ("http://charts.example.com", INVALID_CHART_URL),
+        ("http://127.0.0.1.example.com", INVALID_CHART_URL),
+        ("file:///srv/charts", INVALID_CHART_URL),
+        ("charts", INVALID_CHART_URL),
+        ("https://", INVALID_CHART_URL),
+        ("https://$(touch x)/r", INVALID_CHART_URL),
+        ("https://$(touch${IFS}x)/r", INVALID_CHART_URL),
+        ("https://x%2ftest/r", INVALID_CHART_URL),
+        ("https://x.test\\r", INVALID_CHART_URL),
+        ("oci://x;y/r", INVALID_CHART_URL),
         ("oci://x_y-z.test:5000/r", ""),
-        ("https://[x", NO_CHARTS),
-        ("https://x.test/a b", NO_CHARTS),
-        ("https://x.test/a\n", NO_CHARTS),
+        ("https://[x", INVALID_CHART_URL),
+        ("https://x.test/a b", INVALID_CHART_URL),
+        ("https://x.test/a\n", INVALID_CHART_URL),
         ("https://user:hunter2@x.test", CREDENTIALS),
         ("https://hunter2@x.test", CREDENTIALS),
         ("https://:hunter2@x.test", CREDENTIALS),
@@ -49,13 +49,13 @@ QUERY = "no ? and no # in the URL of a git repository"
         ("http://user:hunter2@x.test", CREDENTIALS),
     ],
 )
-def test_validates_chart_repository_url(url: str, problem: str) -> None:
-    fault = chart_repository_fault(url)
-    assert (fault.problem if fault else "") == problem
+def test_validates_chart_repository_url(url: str, message: str) -> None:
+    problem = find_chart_url_problem(url)
+    assert (problem.message if problem else "") == message
 
 
 @pytest.mark.parametrize(
-    ("repo", "problem"),
+    ("repo", "message"),
     [
         ("https://git.example.com/x/y.git", ""),
         ("https://git.example.com/@scope/y", ""),
@@ -68,39 +68,39 @@ def test_validates_chart_repository_url(url: str, problem: str) -> None:
         ("file:///srv/git/x", ""),
         ("/srv/git/x", ""),
         ("./x:y", ""),
-        ("http://git.example.com/x", NO_GIT),
-        ("git://git.example.com/x", NO_GIT),
-        ("git+ssh://git.example.com/x", NO_GIT),
-        ("HTTPS://git.example.com/x", NO_GIT),
-        ("ftp://git.example.com/x", NO_GIT),
-        ("file://srv/git/x", NO_GIT),
-        ("file://localhost/srv/git/x", NO_GIT),
-        ("ssh://-oProxyCommand=touch+x/y", NO_GIT),
-        ("-oProxyCommand=x:y", NO_GIT),
-        ("ssh://$(touch x)/r", NO_GIT),
-        ("ssh://$(touch${IFS}x)/r", NO_GIT),
-        ("ssh://%24%28touch%20x%29/r", NO_GIT),
-        ("ssh://`x`/r", NO_GIT),
-        ("ssh://git@x;y/r", NO_GIT),
-        ("ssh://git@x%00y/r", NO_GIT),
-        ("ssh://[::1%25$(x)]/r", NO_GIT),
-        ("ssh://$(x)@y.test/r", NO_GIT),
-        ("ssh://%24%28x%29@y.test/r", NO_GIT),
-        ("ssh://-oProxyCommand=x@y.test/r", NO_GIT),
-        ("ssh://%2DoProxyCommand=x@y.test/r", NO_GIT),
-        ("https://x\u0430.test/r", NO_GIT),
-        ("git@x\u0430.test:r", NO_GIT),
-        ("$(x)@y.test:r", NO_GIT),
+        ("http://git.example.com/x", INVALID_GIT_URL),
+        ("git://git.example.com/x", INVALID_GIT_URL),
+        ("git+ssh://git.example.com/x", INVALID_GIT_URL),
+        ("HTTPS://git.example.com/x", INVALID_GIT_URL),
+        ("ftp://git.example.com/x", INVALID_GIT_URL),
+        ("file://srv/git/x", INVALID_GIT_URL),
+        ("file://localhost/srv/git/x", INVALID_GIT_URL),
+        ("ssh://-oProxyCommand=touch+x/y", INVALID_GIT_URL),
+        ("-oProxyCommand=x:y", INVALID_GIT_URL),
+        ("ssh://$(touch x)/r", INVALID_GIT_URL),
+        ("ssh://$(touch${IFS}x)/r", INVALID_GIT_URL),
+        ("ssh://%24%28touch%20x%29/r", INVALID_GIT_URL),
+        ("ssh://`x`/r", INVALID_GIT_URL),
+        ("ssh://git@x;y/r", INVALID_GIT_URL),
+        ("ssh://git@x%00y/r", INVALID_GIT_URL),
+        ("ssh://[::1%25$(x)]/r", INVALID_GIT_URL),
+        ("ssh://$(x)@y.test/r", INVALID_GIT_URL),
+        ("ssh://%24%28x%29@y.test/r", INVALID_GIT_URL),
+        ("ssh://-oProxyCommand=x@y.test/r", INVALID_GIT_URL),
+        ("ssh://%2DoProxyCommand=x@y.test/r", INVALID_GIT_URL),
+        ("https://x\u0430.test/r", INVALID_GIT_URL),
+        ("git@x\u0430.test:r", INVALID_GIT_URL),
+        ("$(x)@y.test:r", INVALID_GIT_URL),
         ("ssh://me%40corp.test@[fe80::1]:22/r", ""),
         ("ssh://under_score.test/r", ""),
-        ("git@-oProxyCommand=x:y", NO_GIT),
-        ("--upload-pack=x", NO_GIT),
-        ("ext::sh -c x", NO_GIT),
-        ("ext::sh", NO_GIT),
-        ("fd::17/foo", NO_GIT),
-        ("https://x.test\\@y.test/z", NO_GIT),
-        ("https://x.test/y\n", NO_GIT),
-        ("git@x.test:", NO_GIT),
+        ("git@-oProxyCommand=x:y", INVALID_GIT_URL),
+        ("--upload-pack=x", INVALID_GIT_URL),
+        ("ext::sh -c x", INVALID_GIT_URL),
+        ("ext::sh", INVALID_GIT_URL),
+        ("fd::17/foo", INVALID_GIT_URL),
+        ("https://x.test\\@y.test/z", INVALID_GIT_URL),
+        ("https://x.test/y\n", INVALID_GIT_URL),
+        ("git@x.test:", INVALID_GIT_URL),
         ("https://x.test/y?ref=v1", QUERY),
         ("https://x.test/y?token=hunter2", QUERY),
         ("https://x.test/y#main", QUERY),
@@ -112,10 +112,10 @@ def test_validates_chart_repository_url(url: str, problem: str) -> None:
         ("git:hunter2@x.test/y", CREDENTIALS),
     ],
 )
-def test_validates_git_repository_url(repo: str, problem: str) -> None:
-    fault = git_repository_fault(repo)
-    assert (fault.problem if fault else "") == problem
-    assert fault is None or "hunter2" not in fault.hint
+def test_validates_git_repository_url(repo: str, message: str) -> None:
+    problem = find_git_url_problem(repo)
+    assert (problem.message if problem else "") == message
+    assert problem is None or "hunter2" not in problem.hint
 
 
 @pytest.mark.parametrize(

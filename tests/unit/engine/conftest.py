@@ -1,4 +1,4 @@
-"""Fixtures for unit tests of steps."""
+"""Fixtures for unit tests of the engine."""
 
 from __future__ import annotations
 

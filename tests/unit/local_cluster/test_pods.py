@@ -1,4 +1,4 @@
-"""The kubelet simulator's decisions about pods."""
+"""Tests for the lifecycle of simulated pods."""
 
 from __future__ import annotations
 
@@ -6,21 +6,21 @@ from typing import Any
 
 import pytest
 
-from local_cluster.pods import Event, Pod, Transition, next_transition, status_after
+from local_cluster.pods import Event, Pod, Transition, build_status_patch, next_transition
 
 NOW = "2026-01-01T00:00:00Z"
 
 
 def pod(*events: Event, outcome: str = "", restart: str = "Never", **metadata: Any) -> Pod:
     """Build a scheduled pod after these events."""
-    built: Pod = {
+    manifest: Pod = {
         "metadata": {"uid": "0a1b2c3d", "labels": {"test.io/outcome": outcome} if outcome else {}, **metadata},
         "spec": {"restartPolicy": restart, "containers": [{"name": "main", "image": "none"}]},
         "status": {"phase": "Pending"},
     }
     for event in events:
-        built["status"] |= status_after(event, built, NOW)
-    return built
+        manifest["status"] |= build_status_patch(event, manifest, NOW)
+    return manifest
 
 
 @pytest.mark.parametrize(
@@ -52,5 +52,5 @@ def test_started_pod_completes_init_containers_and_keeps_sidecars_running() -> N
         {"name": "setup", "image": "none"},
         {"name": "sidecar", "image": "none", "restartPolicy": "Always"},
     ]
-    statuses = status_after(Event.START, live, NOW)["initContainerStatuses"]
-    assert [(each["ready"], *each["state"]) for each in statuses] == [(True, "terminated"), (True, "running")]
+    statuses = build_status_patch(Event.START, live, NOW)["initContainerStatuses"]
+    assert [(status["ready"], *status["state"]) for status in statuses] == [(True, "terminated"), (True, "running")]

@@ -32,7 +32,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A certificate that is kept in a Secret and renewed in time.
+          description: A certificate that is stored in a Secret and renewed before it expires.
           required: [spec]
           properties:
             spec:

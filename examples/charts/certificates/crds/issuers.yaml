@@ -31,14 +31,14 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Who signs certificates, and how the controller talks to it.
+          description: A certificate authority and its connection settings.
           required: [spec]
           properties:
             spec:
               type: object
               x-kubernetes-validations:
                 - rule: has(self.acme) != has(self.ca)
-                  message: exactly one of acme and ca has to be set
+                  message: exactly one of acme and ca must be set
               properties:
                 acme:
                   type: object

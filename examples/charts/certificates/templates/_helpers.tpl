@@ -1,4 +1,4 @@
-{{/* The name of everything: the release's, with the chart's unless it says so already. */}}
+{{/* The release name, followed by the chart name unless the release name contains it. */}}
 {{- define "certificates.fullname" -}}
 {{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 63 | trimSuffix "-" -}}
@@ -7,7 +7,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* What never changes, because selectors can't. */}}
+{{/* Selector labels. Do not change them, because selectors are immutable. */}}
 {{- define "certificates.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name }}

@@ -31,7 +31,7 @@ rules:
     resources: [events]
     verbs: [create, patch]
   {{- if .Capabilities.APIVersions.Has "databases.example.com/v1/PostgresCluster" }}
-  # Where databases are, each gets a certificate of its own.
+  # If the PostgresCluster CRD is installed, the controller issues a certificate for each database.
   - apiGroups: [databases.example.com]
     resources: [postgresclusters]
     verbs: [get, list, watch]

@@ -16,7 +16,7 @@ spec:
       labels:
         {{- include "certificates.selector" . | nindent 8 }}
       annotations:
-        # Another configuration, another pod.
+        # Restart the pods when the configuration changes.
         checksum/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}
     spec:
       serviceAccountName: {{ include "certificates.serviceAccount" . }}

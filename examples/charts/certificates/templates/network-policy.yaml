@@ -1,6 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
 ---
-# Metrics come in; the API server, name service and issuers are reached.
+# Allow ingress for metrics, and egress to the API server, DNS and the issuers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
 ---
-# A board is JSON in a ConfigMap; the dashboard finds it by the label.
+# Each board is a JSON file in a ConfigMap. The dashboard discovers it by its label.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -36,7 +36,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A backup of a PostgresCluster, once or on a schedule.
+          description: A one-time or scheduled backup of a PostgresCluster.
           required:
             - spec
           properties:
@@ -58,7 +58,7 @@ spec:
                   maxLength: 63
                 schedule:
                   type: string
-                  description: Cron's form; left out, the backup is taken once.
+                  description: Schedule in cron format. If omitted, the backup runs once.
                 method:
                   type: string
                   enum:

@@ -64,21 +64,21 @@ spec:
               properties:
                 version:
                   type: integer
-                  description: Major version of Postgres; it can be raised, never lowered.
+                  description: Major version of Postgres. Downgrades are not supported.
                   minimum: 14
                   maximum: 18
                   x-kubernetes-validations:
                     - rule: self >= oldSelf
-                      message: a major version can't be lowered
+                      message: the major version cannot be decreased
                 instances:
                   type: integer
-                  description: Number of instances, the primary included.
+                  description: Number of instances, including the primary.
                   minimum: 1
                   maximum: 9
                   default: 1
                 image:
                   type: string
-                  description: Image to run instead of the one that belongs to the version.
+                  description: Overrides the default image for the version.
                   maxLength: 255
                 storage:
                   type: object
@@ -95,7 +95,7 @@ spec:
                     storageClassName:
                       type: string
                     walSize:
-                      description: Size of a volume of its own for the write-ahead log.
+                      description: Size of a separate volume for the write-ahead log.
                       anyOf:
                         - type: integer
                         - type: string
@@ -120,13 +120,13 @@ spec:
                         x-kubernetes-int-or-string: true
                 parameters:
                   type: object
-                  description: Settings of postgresql.conf, as text.
+                  description: Settings for postgresql.conf, as strings.
                   maxProperties: 200
                   additionalProperties:
                     type: string
                 databases:
                   type: array
-                  description: Databases to create; one that leaves this list is kept.
+                  description: Databases to create. Removing an entry does not drop the database.
                   maxItems: 100
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -167,7 +167,7 @@ spec:
                         maxLength: 63
                       passwordSecret:
                         type: object
-                        description: Where the user's password is.
+                        description: Reference to the user's password.
                         required:
                           - name
                           - key
@@ -196,14 +196,14 @@ spec:
                       default: 1
                 affinity:
                   type: object
-                  description: A pod's affinity, handed on as it is.
+                  description: Affinity rules for the pods.
                   x-kubernetes-preserve-unknown-fields: true
                 maintenanceWindow:
                   type: object
                   properties:
                     schedule:
                       type: string
-                      description: Start of the window, in cron's form.
+                      description: Start of the window, in cron format.
                     hours:
                       type: integer
                       minimum: 1

@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: postgres-operator
 data:
   operator.yaml: |
-    watchNamespaces: []          # all of them
+    watchNamespaces: []          # all namespaces
     workers: 4
     resyncPeriod: 10m
     images:
@@ -21,7 +21,7 @@ data:
     pod:
       runAsUser: 26
       terminationGracePeriod: 120s
-  # The operator fills these in itself; to the engine they are text.
+  # The operator renders this template. A sync applies it unchanged.
   pgbouncer.ini.tmpl: |
     [databases]
     {{ range .Databases }}

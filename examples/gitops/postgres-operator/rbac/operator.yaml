@@ -1,5 +1,5 @@
 ---
-# What the operator does wherever a PostgresCluster is.
+# The operator's permissions in all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
 ---
-# Joins the cluster's own roles: who may view or edit in a namespace may do so with its databases.
+# Aggregated roles: users who can view or edit a namespace can also view or edit its databases.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
 ---
-# Job queues and sessions: nothing that must survive a restart.
+# Job queues and sessions. The data does not need to survive a restart.
 apiVersion: v1
 kind: ConfigMap
 metadata:

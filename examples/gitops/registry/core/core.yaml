@@ -1,5 +1,5 @@
 ---
-# The API: projects, users, tokens for pushes and pulls.
+# The API for projects, users and access tokens.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -86,7 +86,7 @@ metadata:
     app.kubernetes.io/component: core
     app.kubernetes.io/version: 2.14.1
   annotations:
-    # The API refuses to start on an old schema.
+    # The API does not start until the schema is migrated.
     rendimiento.ai/depends-on: batch/Job/registry/migrations, apps/Deployment/registry/cache
 spec:
   replicas: 2

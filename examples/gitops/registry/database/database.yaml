@@ -1,5 +1,5 @@
 ---
-# The data of the other components. Its volume is a node's disk here; on a real cluster, a claim template.
+# The registry's database. In production, use volumeClaimTemplates for its data.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,5 +1,5 @@
 ---
-# Brings the schema to the version of the core. A Job can't be changed, so a new image replaces it.
+# Migrate the database schema. A Job's template is immutable, so a new image recreates the Job.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,5 +1,5 @@
 ---
-# Replication, garbage collection, scans: whatever takes longer than a request.
+# Runs background jobs: replication, garbage collection and scans.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,5 @@
 ---
-# The pages that people see, and the way in for all traffic from outside.
+# The web UI, and the entry point for all external traffic.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,5 @@
 ---
-# Takes and serves the layers of images.
+# Stores and serves image layers.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -73,7 +73,7 @@ metadata:
     app.kubernetes.io/component: registry
 spec:
   replicas: 1
-  # One writer for the volume.
+  # Only one pod can write to the volume at a time.
   strategy:
     type: Recreate
   selector:

@@ -1,5 +1,5 @@
 ---
-# Claims and volumes are never deleted by the engine, whatever leaves this folder.
+# PVCs and PersistentVolumes are never pruned, even if you remove this file.
 apiVersion: v1
 kind: PersistentVolume
 metadata:

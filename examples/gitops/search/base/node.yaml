@@ -13,7 +13,7 @@ spec:
       port: 9300
       protocol: TCP
 ---
-# An index can be built again from the shop's database, so a node's disk will do.
+# The index can be rebuilt from the shop's database, so it does not need a PVC.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,7 +1,7 @@
 ---
 apiVersion: v2
 name: uptime
-description: Asks services whether they answer, and tells people when they don't
+description: Probes services and sends an alert when one is down
 type: application
 version: 0.3.0
 appVersion: 2.1.0

@@ -5,7 +5,7 @@ image:
   repository: registry.example.com/observability/uptime
   tag: 2.1.0
 
-# How often each target is asked, and for how long an answer is waited for.
+# The interval and the timeout of each probe.
 interval: 60s
 timeout: 10s
 
@@ -16,7 +16,7 @@ targets: []
 
 alerts:
   enabled: false
-  # Name of a Secret of the namespace with the key `url`; one with a placeholder is made if empty.
+  # The name of an existing Secret with the key `url`. If empty, the chart creates a placeholder Secret.
   existingSecret: ""
   afterFailures: 3
 
@@ -25,7 +25,7 @@ ingress:
   className: nginx
   host: ""
 
-# A schedule for the availability report; none if empty.
+# The cron schedule of the availability report. If empty, the report is disabled.
 reportSchedule: ""
 
 resources: {}

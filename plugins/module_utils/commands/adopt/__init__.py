@@ -1,1 +1,1 @@
-"""Generate an add-on definition from running software."""
+"""Generate an add-on definition from software that is already installed."""

@@ -1,7 +1,7 @@
-"""Writes the files of an add-on from what runs, and proves that they render just that.
+"""Generate the files of an add-on from installed software, and check that they render the live objects.
 
-The proof is a preview like any other, of a commit that exists only meanwhile. Nothing is written to the cluster: the
-take-over itself is the next sync's, through the gate.
+The check is an ordinary preview of a temporary commit. Nothing is written to the cluster: the next sync adopts the
+objects.
 """
 
 from __future__ import annotations
@@ -13,30 +13,32 @@ from urllib.parse import quote
 from ...addon.bundle import Bundle
 from ...addon.plan import Plan, PlanItem
 from ...common.errors import AdoptionError, RepositoryError
-from ...common.files import private_folder
-from ...common.text import listed
-from ...engine.run.context import Progress, Session
-from ...engine.sync.prepare import plan, render
-from ...engine.sync.queue import queue
-from ...engine.sync.start import DefinitionsRequest, read_definitions
-from ...k8s.api.auth import resolve
+from ...common.files import private_temp_directory
+from ...common.text import format_list
+from ...engine.run.context import ProgressCallback, Run
+from ...engine.run.workspace import Intent
+from ...engine.sync.prepare import plan_addon, render_addon
+from ...engine.sync.queue import build_sync_queue
+from ...engine.sync.start import RunRequest, start_run
+from ...k8s.api.auth import resolve_credentials
 from ...k8s.api.client import Client
-from ...k8s.manifest.objects import key_of
-from ...k8s.redact.detect import stands_in
-from ...k8s.redact.matcher import KnownSecrets, Secret
-from ...tools.git.remote import is_url
+from ...k8s.manifest.objects import Manifest, get_object_key
+from ...k8s.redact.detect import is_secret_in_manifests
+from ...k8s.redact.output import OutputRedactor
+from ...k8s.redact.redactor import Redactor
+from ...tools.git.remote import is_repository_url
 from ...tools.git.repository import Checkout
-from ...tools.git.worktree import missing_files, trial_commit, write_new_files
-from .discover import read_labelled, read_release
-from .handover import LettingGo, ReleaseStorage, letting_go
-from .scaffold import Draft, DraftOptions, draft_of_objects, draft_of_release
+from ...tools.git.worktree import create_temporary_commit, find_missing_files, write_new_files
+from .discover import get_helm_release, list_objects_by_selector
+from .handover import HandoverStep, ReleaseStorage, build_handover_steps
+from .scaffold import Scaffold, ScaffoldOptions, scaffold_from_objects, scaffold_from_release
 
 _POD_ANNOTATIONS = "/spec/template/metadata/annotations/"
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
-    """What runs: a Helm release whose records are in ``namespace``, or else the objects that ``selector`` finds."""
+class AdoptionTarget:
+    """The software to adopt: a Helm release that is stored in `namespace`, or the objects that match `selector`."""
 
     namespace: str
     release: str = ""
@@ -44,171 +46,176 @@ class Target:
 
 
 @dataclass(frozen=True, slots=True)
-class Proof:
-    """``faults`` say why the draft is not known to render what runs, ``differing`` are the items that show it."""
+class AdoptionCheck:
+    """The redacted result of comparing the generated files with the cluster. The check passed if `errors` is empty."""
 
     counts: dict[str, int]
-    faults: list[str]
-    differing: list[PlanItem]
-    letting_go: list[LettingGo]
+    errors: list[str]
+    differing_items: list[PlanItem]
+    handover_steps: list[HandoverStep]
     warnings: list[str]
 
 
 @dataclass(frozen=True, slots=True)
-class Adoption:
-    """``written`` names the files of the draft that were not there (in check mode: are not)."""
+class AdoptionResult:
+    """The generated files and their check. In check mode, `written_files` lists the files that would be written."""
 
-    draft: Draft
-    written: list[str]
-    proof: Proof
+    scaffold: Scaffold
+    written_files: list[str]
+    verification: AdoptionCheck
 
 
-def adopt(run: DefinitionsRequest, target: Target, options: DraftOptions) -> Adoption:
-    """Draft, prove, write. A draft that renders something else is written, too: it is what people go on from.
+def adopt(request: RunRequest, target: AdoptionTarget, options: ScaffoldOptions) -> AdoptionResult:
+    """Generate, check and write the files. If the check fails, the files are still written for the user to fix.
 
-    :raises AddonError: no draft can be made, it can't be rendered, or files are in its way; nothing is written then.
+    Raises:
+        AddonError: The files cannot be generated or rendered, or they conflict with existing files. Nothing is written.
     """
-    checkout = _working_checkout(run.repo)
+    checkout = None if is_repository_url(request.repo) else Checkout.open(request.repo)
+    if checkout is None or checkout.bare:
+        raise RepositoryError("the repository has no working tree", subject="addon_repo", hint="use a local clone")
     root = checkout.root / checkout.prefix
-    if options.chart_path and not checkout.tree_id(f"{options.chart_path}/Chart.yaml"):
-        hint = "commit the chart, and give its folder, relative to addon_repo, as addon_adopt_chart_path"
-        raise AdoptionError("has no committed Chart.yaml", subject=options.chart_path, hint=hint)
-    with private_folder() as folder:
-        run.progress(f"{options.name}: reading what runs")
+    if options.chart_path and not checkout.find_object_id(f"{options.chart_path}/Chart.yaml"):
+        hint = "commit the chart, and set addon_adopt_chart_path to its directory, relative to addon_repo"
+        raise AdoptionError("the directory has no committed Chart.yaml", subject=options.chart_path, hint=hint)
+    with private_temp_directory() as temp_dir:
+        request.on_progress(f"{options.name}: reading the installed objects")
         try:
-            draft, storage = _draft(run, target, options, folder)
+            scaffold, storage = _build_scaffold(request, target, options, temp_dir)
         except (RecursionError, UnicodeEncodeError):
             raise AdoptionError(
-                "has a value that is nested too deeply, or is no text",
+                "a value is nested too deeply or is not valid Unicode",
                 subject=target.release or target.selector,
-                hint="write its definition by hand",
+                hint="write the definition manually",
             ) from None
-        missing = missing_files(root, draft.files)
+        missing = find_missing_files(root, scaffold.files)
         if target.selector:
-            _refuse_used_folder(root, draft, options)
-        run.progress(f"{options.name}: rendering the definition, and comparing it with what runs")
-        commit = trial_commit(checkout, draft.files, folder / "trial")
-        only = replace(run.options, only=[options.name])
-        opened = read_definitions(replace(run, repo=str(folder / "trial"), revision=commit, options=only, check=True))
+            _require_dedicated_directory(root, scaffold, options)
+        request.on_progress(f"{options.name}: comparing the rendered manifests with the cluster")
+        repo, run_options = temp_dir / "trial", replace(request.options, only=[options.name])
+        commit = create_temporary_commit(checkout, scaffold.files, repo)
+        started = start_run(replace(request, repo=str(repo), revision=commit, options=run_options, check_mode=True))
         try:
-            proof = _prove(Session(str(opened.directory.path)), options.name, draft, storage, run.progress)
+            check = _check(Run(str(started.directory.path)), options.name, scaffold, storage, request.on_progress)
         finally:
-            opened.directory.remove()
-    if not run.check:
-        write_new_files(root, missing, draft.private)
-    return Adoption(draft, list(missing), proof)
+            started.directory.remove()
+    if not request.check_mode:
+        write_new_files(root, missing, scaffold.secret_files)
+    return AdoptionResult(scaffold, list(missing), check)
 
 
-def _working_checkout(repo: str) -> Checkout:
-    checkout = None if is_url(repo) else Checkout.open(repo)
-    if checkout is None or checkout.bare:
-        raise RepositoryError("has no working tree to write to", subject="addon_repo", hint="give a clone of it")
-    return checkout
-
-
-def _draft(
-    run: DefinitionsRequest, target: Target, options: DraftOptions, folder: Path
-) -> tuple[Draft, ReleaseStorage | None]:
-    workers, namespace = run.options.workers, quote(target.namespace, safe="")
+def _build_scaffold(
+    request: RunRequest, target: AdoptionTarget, options: ScaffoldOptions, cert_dir: Path
+) -> tuple[Scaffold, ReleaseStorage | None]:
+    workers, namespace = request.options.workers, quote(target.namespace, safe="")
     client = Client(
-        resolve(run.access),
-        impersonate=run.options.impersonate,
+        resolve_credentials(request.access),
+        impersonate=request.options.impersonate,
         workers=workers,
-        files=folder,
-        timeouts=run.options.timeouts,
+        cert_dir=cert_dir,
+        timeouts=request.options.timeouts,
     )
     storage = None
     if target.release:
-        release, storage, warnings = read_release(client, namespace, target.release)
-        draft = draft_of_release(release, options)
+        release, storage, warnings = get_helm_release(client, namespace, target.release)
+        scaffold = scaffold_from_release(release, options)
     else:
-        objects, warnings = read_labelled(client, namespace, target.selector, workers)
-        draft = draft_of_objects(objects, namespace, target.selector, options)
-    draft.warnings += warnings
-    return draft, storage
+        objects, warnings = list_objects_by_selector(client, namespace, target.selector, workers)
+        scaffold = scaffold_from_objects(objects, namespace, target.selector, options)
+    scaffold.warnings += warnings
+    return scaffold, storage
 
 
-def _refuse_used_folder(root: Path, draft: Draft, options: DraftOptions) -> None:
-    """All that is below the folder of plain YAML is the add-on's source."""
-    folder = root / options.folder
-    there = {str(path.relative_to(root)) for path in folder.rglob("*") if not path.is_dir()}
-    others = sorted(there - draft.files.keys())
-    if (root / options.definition_file).is_relative_to(folder):
+def _require_dedicated_directory(root: Path, scaffold: Scaffold, options: ScaffoldOptions) -> None:
+    """Reject a manifest directory that contains other files, because those files would become part of the source."""
+    directory = root / options.source_dir
+    existing = {str(path.relative_to(root)) for path in directory.rglob("*") if not path.is_dir()}
+    others = sorted(existing - scaffold.files.keys())
+    if (root / options.definition_file).is_relative_to(directory):
         others = [options.definition_file]
     if others:
         raise AdoptionError(
-            f"holds other files than the manifests: {listed(others, 3)}",
-            subject=options.folder,
-            hint="give another folder as addon_adopt_folder",
+            f"the directory contains other files: {format_list(others, 3)}",
+            subject=options.source_dir,
+            hint="set addon_adopt_directory to an empty directory",
         )
 
 
-def _prove(session: Session, name: str, draft: Draft, storage: ReleaseStorage | None, progress: Progress) -> Proof:
-    if name in session.info.protected:
-        raise AdoptionError(session.info.protected[name], hint="give another name as addon_name")
-    bundle = render(session, name, progress)
-    plan(session, name, progress)
-    queue(session)
-    made = session.directory.plan(name)
-    assert made is not None
-    differing = [item for item in made.items if item.doubtful or item.action not in ("adopt", "unchanged")]
-    _hide(session, made, draft.secrets)
-    faults = [": ".join(filter(None, [item.header, item.reason])) for item in differing]
-    faults += [*_not_rendered(session, made, draft), *_lost_by_hooks(bundle, draft)]
-    if made.gate and not faults:
-        faults.append(made.gate_reason)
-    there = [item for item in made.items if item.uid and not item.generated]
-    live = filter(None, session.each(lambda item: session.live(item.key, item.version), there))
-    warnings = [*bundle.warnings, *_about_checksums(bundle, differing)]
-    return Proof(made.counts(), faults, differing, letting_go(live, storage), warnings)
+def _check(
+    run: Run, name: str, scaffold: Scaffold, storage: ReleaseStorage | None, on_progress: ProgressCallback
+) -> AdoptionCheck:
+    if run.info.intents.get(name) is Intent.REJECT:
+        raise AdoptionError(run.info.get_rejection(name).message, hint="set addon_name to another name")
+    with run.open_addon(name, on_progress) as addon:
+        # An omitted password may appear only in a Deployment, where the redactor would not find it.
+        omitted = _wrap_in_secret(scaffold.secret_values)
+        addon.redactor.learn([omitted])
+        bundle = render_addon(addon)
+        plan_addon(addon)
+        build_sync_queue(run)
+        plan, cluster = addon.require_plan(), addon.cluster
+        existing = [item for item in plan.items if item.live.uid and not item.origin.auto_created]
+        live_objects = cluster.map_parallel(lambda item: cluster.get(item.key, item.version), existing)
+        differing = [item for item in plan.items if item.is_uncertain or item.action not in ("adopt", "unchanged")]
+        # The add-on's redactor skips values that equal an object's name. Omitted passwords must always be hidden.
+        strict = OutputRedactor(Redactor(addon.redactor.current.placeholders), lambda: [omitted])
+        differing = strict.redact(differing, keep=("action", "verdict"))
+        errors = [
+            *(": ".join(filter(None, [item.header, item.message])) for item in differing),
+            *_find_unrendered_objects(plan, scaffold, addon.definition.namespace),
+            *_find_missing_hook_values(bundle, scaffold),
+        ]
+        if plan.gate.reason and not errors:
+            errors.append(addon.redact(str(plan.gate.reason)))
+        warnings = addon.redact([*bundle.warnings, *_build_checksum_warnings(bundle, differing)])
+        steps = build_handover_steps(filter(None, live_objects), storage)
+        return AdoptionCheck(plan.count_by_action(), errors, differing, steps, warnings)
 
 
-def _not_rendered(session: Session, made: Plan, draft: Draft) -> list[str]:
-    """What the old tool has and the add-on would not: it would go on running, and be nobody's."""
-    namespace = session.directory.definition(made.name).definition.namespace
-    rendered = {item.key for item in made.items}
-    keys = (key_of(one) for one in draft.expected if one["metadata"].get("name"))
-    # Charts leave out the namespace, and write one for kinds that have none.
+def _wrap_in_secret(values: list[str]) -> Manifest:
+    """Return a Secret with each value as is, and as embedded YAML may show it: with doubled quotes or line by line."""
+    forms = {form for value in values for form in (value, value.replace("'", "''"), *value.splitlines())}
+    return {"apiVersion": "v1", "kind": "Secret", "stringData": {str(index): form for index, form in enumerate(forms)}}
+
+
+def _find_unrendered_objects(plan: Plan, scaffold: Scaffold, namespace: str) -> list[str]:
+    """Report the installed objects that the add-on does not render. No add-on would manage such objects."""
+    rendered = {item.key for item in plan.items}
+    keys = (get_object_key(manifest) for manifest in scaffold.expected_objects if manifest["metadata"].get("name"))
+    # Charts may omit the namespace, or set one on a cluster-scoped object.
     return [
-        f"{key} (installed, and not rendered)"
+        f"{key} (installed, but not rendered)"
         for key in keys
         if not rendered & {replace(key, namespace=key.namespace or namespace), replace(key, namespace="")}
     ]
 
 
-def _lost_by_hooks(bundle: Bundle, draft: Draft) -> list[str]:
-    """No hook runs at a take-over, so no plan shows that the first upgrade would run one with another password."""
+def _find_missing_hook_values(bundle: Bundle, scaffold: Scaffold) -> list[str]:
+    """Report the omitted values that hooks need. The plan omits these values, because an adoption runs no hooks."""
     hooks = [hook.manifest for hook in bundle.hooks]
     return [
-        f"value {place} (left out, and hooks would run without it)"
-        for place, text in draft.omitted_from_hooks.items()
-        if not stands_in(text, hooks)
+        f"value {path} (omitted, but used by a hook)"
+        for path, value in scaffold.omitted_hook_values.items()
+        if not is_secret_in_manifests(value, hooks)
     ]
 
 
-def _about_checksums(bundle: Bundle, differing: list[PlanItem]) -> list[str]:
-    """The most usual difference of a release that was never upgraded, and one that no values correct."""
-    pointers = {
-        step["path"]
+def _build_checksum_warnings(bundle: Bundle, differing: list[PlanItem]) -> list[str]:
+    """Warn about changed checksum annotations, which are common in a release that was never upgraded.
+
+    No chart value can prevent this difference.
+    """
+    paths = {
+        change["path"]
         for item in differing
-        for step in item.patch
-        if step["op"] == "replace" and step["path"].startswith(_POD_ANNOTATIONS) and "checksum" in step["path"]
+        for change in item.diff.patch
+        if change["op"] == "replace" and change["path"].startswith(_POD_ANNOTATIONS) and "checksum" in change["path"]
     }
-    if not (bundle.connected and pointers):
+    if not (bundle.used_cluster and paths):
         return []
     return [
-        "a checksum over a password that the chart made up and now looks up differs once, also at the next helm "
-        "upgrade. If that is all, allowAdoptChanges: true restarts the pods once; to put that off, list under ignore: "
-        f"{listed(sorted(pointers), 5)}"
+        "the checksum of a generated password changes when the chart first reads the password from the cluster. "
+        "The same change occurs with helm upgrade. "
+        "If this is the only difference, set allowAdoptChanges: true to restart the pods once. To postpone the "
+        f'restart, add these paths to the "ignore" field: {format_list(sorted(paths), 5)}'
     ]
-
-
-def _hide(session: Session, made: Plan, secrets: list[str]) -> None:
-    """A plan hides what Secrets hold; a password that was left out of the values may stand in a Deployment alone."""
-    # These texts are YAML already, which doubles apostrophes and indents lines.
-    forms = {form for text in secrets for form in (text, text.replace("'", "''"), *text.splitlines())}
-    known = KnownSecrets((Secret(form.encode()) for form in forms), (), session.placeholders.of)
-    made.gate_reason = known.replaced(made.gate_reason)
-    for item in made.items:
-        item.warnings = [known.replaced(text) for text in item.warnings]
-        item.before, item.after, item.reason = map(known.replaced, (item.before, item.after, item.reason))

@@ -1,7 +1,8 @@
-"""How the tools that have some objects let go of them without deleting them, told by the marks on those objects.
+"""Suggest commands that stop the previous tool from managing the adopted objects. The objects are not deleted.
 
-People paste these commands, and whoever may write an object chooses its marks: what is no name gets into no command.
-Quoting it would not do, since a long line is cut where it is shown, and loses its closing quote.
+The commands contain names from untrusted labels and annotations, and users paste the commands into a shell. A command
+is therefore suggested only if its names are valid. Shell quoting is not enough, because a long line is truncated for
+display and would lose its closing quote.
 """
 
 from __future__ import annotations
@@ -10,122 +11,113 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from shlex import quote
+from typing import Literal
 
-from ...k8s.manifest.objects import Manifest, mapping_of
-from ...k8s.manifest.owners import helm_release_of
-from ...k8s.ssa.managers import absorbable
+from ...k8s.manifest.objects import Manifest, as_dict
+from ...k8s.manifest.owners import get_owning_helm_release
+from ...k8s.ssa.previous_managers import find_migratable_entries
 
 _FLUX_KINDS = {"kustomize": "Kustomization", "helm": "HelmRelease"}
-_NAME = re.compile(r"[a-z0-9][-a-z0-9.]{0,252}")
-_PARENT = "If something else applies it from git, suspend that first and take it out of there"
+_VALID_NAME = re.compile(r"[a-z0-9][-a-z0-9.]{0,252}")
+_PARENT_ADVICE = "If a parent resource applies it from git, first suspend the parent and remove the child from git"
 
 
 @dataclass(frozen=True, slots=True)
-class LettingGo:
-    """What to do about one tool; ``when`` is ``before`` or ``after`` the first sync."""
+class HandoverStep:
+    """The instructions for one tool, to follow before or after the first sync."""
 
     tool: str
-    when: str
+    when: Literal["before", "after"]
     advice: str
     commands: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class ReleaseStorage:
-    """Where Helm keeps the records of a release; ``resource`` is ``secrets`` or ``configmaps``."""
+    """The location of a Helm release's data. `resource` is `secrets` or `configmaps`."""
 
     namespace: str
     release: str
     resource: str = "secrets"
 
 
-def letting_go(objects: Iterable[Manifest], storage: ReleaseStorage | None = None) -> list[LettingGo]:
-    """Each step once, those before the first sync first.
-
-    :param storage: of the release that they are part of, where that is known.
-    """
-    steps = [_of_helm(storage)] if storage else []
+def build_handover_steps(objects: Iterable[Manifest], storage: ReleaseStorage | None = None) -> list[HandoverStep]:
+    """Return the distinct steps in order. Pass `storage` if the objects belong to a known Helm release."""
+    steps = [_build_helm_step(storage)] if storage else []
     for live in objects:
-        release = helm_release_of(live["metadata"])
-        if release and not storage:
-            steps.append(_of_helm(ReleaseStorage(*release)))
-        steps += [*_of_flux(live), *_of_argo(live)] or _of_others(live)
+        if not storage and (release := get_owning_helm_release(live["metadata"])):
+            steps.append(_build_helm_step(ReleaseStorage(*release)))
+        steps += [*_build_flux_steps(live), *_build_argo_steps(live)] or _build_other_steps(live)
     return sorted(set(steps), key=lambda step: (step.when != "before", step.tool))
 
 
-def _of_helm(storage: ReleaseStorage) -> LettingGo:
-    if not _are_names(storage.namespace, storage.release):
-        return _unnamed("Helm")
+def _build_helm_step(storage: ReleaseStorage) -> HandoverStep:
+    if not _are_valid_names(storage.namespace, storage.release):
+        return _build_generic_step("Helm")
     selector = f"owner=helm,name={storage.release}"
-    return LettingGo(
+    return HandoverStep(
         f"Helm release {storage.namespace}/{storage.release}",
         "after",
-        "Delete its records. Never run helm uninstall, which runs delete hooks and deletes objects",
+        "Delete the release history. Do not run helm uninstall, which runs delete hooks and deletes the objects",
         (f"kubectl delete {storage.resource} --namespace {storage.namespace} --selector {selector}",),
     )
 
 
-def _of_flux(live: Manifest) -> Iterator[LettingGo]:
-    labels = mapping_of(live["metadata"].get("labels"))
+def _build_flux_steps(live: Manifest) -> Iterator[HandoverStep]:
+    labels = as_dict(live["metadata"].get("labels"))
     for controller, kind in _FLUX_KINDS.items():
         group = f"{controller}.toolkit.fluxcd.io"
         if name := labels.get(f"{group}/name"):
             namespace = labels.get(f"{group}/namespace", "flux-system")
-            if not _are_names(namespace, name):
-                yield _unnamed("Flux")
+            if not _are_valid_names(namespace, name):
+                yield _build_generic_step("Flux")
                 continue
-            target = _target(f"{kind.lower()}s.{group}", namespace, name)
-            yield LettingGo(
+            yield HandoverStep(
                 f"Flux {kind} {namespace}/{name}",
                 "before",
-                f"Delete it while it is suspended: then all that it applied stays, without Flux. {_PARENT}",
-                (_patch(target, '{"spec":{"suspend":true}}'), f"kubectl delete {target}"),
+                f"Suspend this resource before you delete it, so that Flux keeps the objects. {_PARENT_ADVICE}",
+                _patch_and_delete(f"{kind.lower()}s.{group}/{name}", namespace, '{"spec":{"suspend":true}}'),
             )
 
 
-def _of_argo(live: Manifest) -> Iterator[LettingGo]:
-    labels, annotations = (mapping_of(live["metadata"].get(part)) for part in ("labels", "annotations"))
+def _build_argo_steps(live: Manifest) -> Iterator[HandoverStep]:
+    labels, annotations = (as_dict(live["metadata"].get(part)) for part in ("labels", "annotations"))
     application = annotations.get("argocd.argoproj.io/tracking-id", "").partition(":")[0]
     application = application or labels.get("argocd.argoproj.io/instance")
-    if not application and any(entry.manager.startswith("argocd") for entry in absorbable(live)):
+    if not application and any(entry.manager.startswith("argocd") for entry in find_migratable_entries(live)):
         application = labels.get("app.kubernetes.io/instance")
     if application:
-        # Only an Application outside of Argo CD's own namespace is named with its namespace.
+        # The name has a namespace prefix only if the Application is outside Argo CD's own namespace.
         namespace, _, name = application.rpartition("_")
         namespace = namespace or "argocd"
-        if not _are_names(namespace, name):
-            yield _unnamed("Argo CD")
+        if not _are_valid_names(namespace, name):
+            yield _build_generic_step("Argo CD")
             return
-        target = _target("applications.argoproj.io", namespace, name)
-        yield LettingGo(
+        yield HandoverStep(
             f"Argo CD Application {application}",
             "before",
-            f"Delete it without its finalizers: then all that it applied stays, without Argo CD. {_PARENT}",
-            (_patch(target, '{"metadata":{"finalizers":null}}'), f"kubectl delete {target}"),
+            f"Remove the finalizers before deleting the resource, so that Argo CD keeps the objects. {_PARENT_ADVICE}",
+            _patch_and_delete(f"applications.argoproj.io/{name}", namespace, '{"metadata":{"finalizers":null}}'),
         )
 
 
-def _of_others(live: Manifest) -> Iterator[LettingGo]:
-    for entry in absorbable(live):
+def _build_other_steps(live: Manifest) -> Iterator[HandoverStep]:
+    for entry in find_migratable_entries(live):
         if entry.manager.startswith("kubectl"):
-            advice = "Stop what applies the old files. Never run kubectl delete -f or kubectl apply --prune with them"
-            yield LettingGo("kubectl", "before", advice)
+            advice = "Stop applying the old manifests. Do not use them with kubectl delete -f or kubectl apply --prune"
+            yield HandoverStep("kubectl", "before", advice)
         elif entry.manager != "helm":
-            yield _unnamed(entry.manager)
+            yield _build_generic_step(entry.manager)
 
 
-def _unnamed(tool: str) -> LettingGo:
-    """For a tool of which it is not known what it keeps the objects in."""
-    return LettingGo(tool, "before", "Stop it, and have it forget the objects without deleting them")
+def _build_generic_step(tool: str) -> HandoverStep:
+    return HandoverStep(tool, "before", "Configure the tool to stop managing the objects without deleting them")
 
 
-def _are_names(*texts: str) -> bool:
-    return all(map(_NAME.fullmatch, texts))
+def _are_valid_names(*names: str) -> bool:
+    return all(map(_VALID_NAME.fullmatch, names))
 
 
-def _target(resource: str, namespace: str, name: str) -> str:
-    return f"{resource}/{name} --namespace {namespace}"
-
-
-def _patch(target: str, patch: str) -> str:
-    return f"kubectl patch {target} --type merge --patch {quote(patch)}"
+def _patch_and_delete(resource: str, namespace: str, patch: str) -> tuple[str, str]:
+    target = f"{resource} --namespace {namespace}"
+    return f"kubectl patch {target} --type merge --patch {quote(patch)}", f"kubectl delete {target}"

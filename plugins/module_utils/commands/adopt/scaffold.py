@@ -1,4 +1,4 @@
-"""A draft: the files that would make an add-on of something that runs, a Helm release or a set of objects."""
+"""Generate the files of an add-on from a Helm release or from live objects."""
 
 from __future__ import annotations
 
@@ -9,151 +9,169 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from ...addon.definition import parse_definition
-from ...addon.helm_hooks import hook_events
+from ...addon.helm_hooks import get_hook_events
 from ...common.errors import AdoptionError
-from ...common.text import dotted, listed, printable
-from ...k8s.manifest.objects import Manifest, key_of
-from ...k8s.manifest.owners import helm_release_of
+from ...common.text import format_field_path, format_list, sanitize_line
+from ...k8s.manifest.objects import Manifest, get_object_key
+from ...k8s.manifest.owners import get_owning_helm_release
 from ...k8s.manifest.yaml import dump_yaml
-from ...k8s.redact.detect import SuspectedSecrets, stands_in, without_places
+from ...k8s.redact.detect import SecretDetector, is_secret_in_manifests, without_paths
 from ...tools.helm.release import HelmRelease
-from .discover import is_derived, manifest_of, set_by_other_programs, why_left_out
+from .discover import extract_manifest, get_skip_reason, is_controller_created, list_externally_managed_fields
 
-_MOST_NAMED = 20
-_LONGEST_FILE_NAME = 200
+_MAX_LISTED_SECRETS = 20
+_MAX_FILE_NAME_LENGTH = 200
 
 
 @dataclass(frozen=True, slots=True)
-class DraftOptions:
-    """``path`` is the folder of definitions, ``folder`` that of the add-on's other files.
+class ScaffoldOptions:
+    """The user's choices for the generated files.
 
-    ``secrets`` says what becomes of values and objects that look secret, ``not_secret`` names those that are not.
+    Attributes:
+        source_dir: The directory for manifests or a values file.
+        secret_policy: The treatment of values and objects that appear to contain secrets.
+        not_secret: The value paths and object names that are exempt from secret detection.
     """
 
     name: str
-    path: str
-    folder: str
+    definitions_dir: str
+    source_dir: str
     chart_repo: str = ""
     chart_path: str = ""
-    secrets: Literal["refuse", "omit", "write"] = "refuse"
+    secret_policy: Literal["fail", "omit", "write"] = "fail"
     not_secret: tuple[str, ...] = ()
 
     @property
     def definition_file(self) -> str:
-        return posixpath.normpath(posixpath.join(self.path, f"{self.name}.yaml"))
+        """The path of the definition file in the repository."""
+        return posixpath.normpath(posixpath.join(self.definitions_dir, f"{self.name}.yaml"))
 
 
 @dataclass(slots=True)
-class Draft:
-    """``files`` are texts by path, the definition last; ``private`` names those with secrets.
+class Scaffold:
+    """The generated files of an add-on.
 
-    ``expected`` are the objects that it has to render, ``secrets`` the values that nothing may show.
-    ``omitted_from_hooks`` are those of them that were left out although hooks of the release have them, by place.
+    Attributes:
+        files: The file contents by path. The definition comes last.
+        expected_objects: The objects that the add-on must render.
+        secret_values: The values to redact from all output.
+        omitted_hook_values: The omitted secret values that the release's hooks use, by path.
     """
 
     files: dict[str, str] = field(default_factory=dict, repr=False)
-    private: set[str] = field(default_factory=set)
-    expected: list[Manifest] = field(default_factory=list, repr=False)
-    secrets: list[str] = field(default_factory=list, repr=False)
-    omitted_from_hooks: dict[str, str] = field(default_factory=dict, repr=False)
+    secret_files: set[str] = field(default_factory=set)
+    expected_objects: list[Manifest] = field(default_factory=list, repr=False)
+    secret_values: list[str] = field(default_factory=list, repr=False)
+    omitted_hook_values: dict[str, str] = field(default_factory=dict, repr=False)
     warnings: list[str] = field(default_factory=list)
 
 
-def draft_of_release(release: HelmRelease, options: DraftOptions) -> Draft:
-    """:raises AddonError: it is not said where the chart is, secrets are refused, or the definition is invalid."""
-    kind, source = _chart_source(release, options)
-    suspected = SuspectedSecrets([*release.manifests, *release.hooks]).in_values(release.values)
-    found = {place: text for place, text in suspected.items() if dotted(place) not in options.not_secret}
-    draft = Draft(expected=release.manifests, secrets=list(found.values()))
-    draft.warnings += _about_secrets([dotted(place) for place in found], options)
-    fields: dict[str, Any] = {"namespace": release.namespace, "releaseName": release.name, kind: source}
-    if found and options.secrets == "write":
-        # Not into the definition: the Addon record mirrors that, and every viewer of the cluster reads records.
-        file = posixpath.normpath(f"{options.folder}/release-values.yaml")
+def scaffold_from_release(release: HelmRelease, options: ScaffoldOptions) -> Scaffold:
+    """Generate a definition with the chart and values of a release.
+
+    Raises:
+        AddonError: The chart's location is unknown, the secret policy rejects a value, or the definition is invalid.
+    """
+    source_type, source = _build_chart_source(release, options)
+    detected = SecretDetector([*release.manifests, *release.hooks]).find_in_values(release.values)
+    secrets = {path: value for path, value in detected.items() if format_field_path(path) not in options.not_secret}
+    scaffold = Scaffold(expected_objects=release.manifests, secret_values=list(secrets.values()))
+    scaffold.warnings += _enforce_secret_policy(list(map(format_field_path, secrets)), options)
+    fields: dict[str, Any] = {"namespace": release.namespace, "releaseName": release.name, source_type: source}
+    if secrets and options.secret_policy == "write":
+        # Inline values would be copied to the Addon resource, which every viewer of the cluster can read.
+        file = posixpath.normpath(f"{options.source_dir}/release-values.yaml")
         source["valuesFiles"] = [file]
-        draft.files[file] = dump_yaml(release.values)
-        draft.private.add(file)
-    elif values := without_places(release.values, found):
+        scaffold.files[file] = dump_yaml(release.values)
+        scaffold.secret_files.add(file)
+    elif values := without_paths(release.values, secrets):
         fields["values"] = values
-    if options.secrets == "omit":
-        # An add-on that was taken over is not installed again, and nothing depends on a test.
-        later = [hook for hook in release.hooks if hook_events(hook) - {"pre-install", "post-install", "test"}]
-        draft.omitted_from_hooks = {dotted(place): text for place, text in found.items() if stands_in(text, later)}
-    _define(draft, options, f"the Helm release {release.name}, chart {release.chart} {release.version}", fields)
-    return draft
+    if options.secret_policy == "omit":
+        # An adopted add-on never runs its install hooks, and nothing depends on test hooks.
+        hooks = [hook for hook in release.hooks if get_hook_events(hook) - {"pre-install", "post-install", "test"}]
+        scaffold.omitted_hook_values = {
+            format_field_path(path): value for path, value in secrets.items() if is_secret_in_manifests(value, hooks)
+        }
+    origin = f"Helm release {release.name}, chart {release.chart_name} {release.chart_version}"
+    _add_definition(scaffold, options, origin, fields)
+    return scaffold
 
 
-def draft_of_objects(objects: list[Manifest], namespace: str, selector: str, options: DraftOptions) -> Draft:
-    """:raises AddonError: none of them can be taken over, secrets are refused, or the definition is invalid."""
-    draft, search = Draft(), SuspectedSecrets(objects)
+def scaffold_from_objects(objects: list[Manifest], namespace: str, selector: str, options: ScaffoldOptions) -> Scaffold:
+    """Generate a definition and a manifest for each object.
+
+    Raises:
+        AddonError: No object can be adopted, the secret policy rejects an object, or the definition is invalid.
+    """
+    scaffold, detector = Scaffold(), SecretDetector(objects)
     documents: dict[str, list[str]] = defaultdict(list)
-    secret = []
-    for live in sorted((one for one in objects if not is_derived(one)), key=lambda one: str(key_of(one))):
-        key, manifest = key_of(live), manifest_of(live)
-        if reason := why_left_out(live, options.name):
-            draft.warnings.append(f"left out: {key} {reason}")
+    secret_objects = []
+    installed = (live for live in objects if not is_controller_created(live))
+    for live in sorted(installed, key=lambda live: str(get_object_key(live))):
+        key, manifest = get_object_key(live), extract_manifest(live)
+        if explanation := get_skip_reason(live, options.name):
+            scaffold.warnings.append(f"skipped {key}, which {explanation}")
             continue
-        name = re.sub(r"[^a-z0-9.]+", "-", f"{key.kind}-{key.name}".lower())[:_LONGEST_FILE_NAME]
-        file = posixpath.normpath(f"{options.folder}/{name}.yaml")
-        found = search.in_manifest(manifest)
-        if (found or key.group_kind == ("", "Secret")) and str(key) not in options.not_secret:
-            secret.append(f"{key} ({listed([dotted(place) for place in found], 3) or 'data'})")
-            draft.secrets += found.values()
-            if options.secrets != "write":
+        name = re.sub(r"[^a-z0-9.]+", "-", f"{key.kind}-{key.name}".lower())[:_MAX_FILE_NAME_LENGTH]
+        file = posixpath.normpath(f"{options.source_dir}/{name}.yaml")
+        secrets = detector.find_in_manifest(manifest)
+        if (secrets or key.group_kind == ("", "Secret")) and str(key) not in options.not_secret:
+            secret_objects.append(f"{key} ({format_list(list(map(format_field_path, secrets)), 3) or 'data'})")
+            scaffold.secret_values += secrets.values()
+            if options.secret_policy != "write":
                 continue
-            draft.private.add(file)
-        if fields := set_by_other_programs(live):
-            draft.warnings.append(f"{key}: left to other programs, and not in its manifest: {listed(fields, 5)}")
+            scaffold.secret_files.add(file)
+        if external := list_externally_managed_fields(live):
+            scaffold.warnings.append(f"{key}: omitted the fields of other field managers: {format_list(external, 5)}")
         documents[file].append(dump_yaml(manifest))
-        draft.expected.append(live)
-    draft.warnings += _about_secrets(secret, options)
+        scaffold.expected_objects.append(live)
+    scaffold.warnings += _enforce_secret_policy(secret_objects, options)
     if not documents:
         raise AdoptionError(
-            "; ".join([f"selects nothing to take over, in namespace {namespace} or cluster-wide", *draft.warnings]),
+            "; ".join([f"found no objects to adopt in namespace {namespace} or at cluster scope", *scaffold.warnings]),
             subject=selector,
             hint="check addon_adopt_selector and addon_adopt_namespace",
         )
-    draft.files = {file: "---\n".join(texts) for file, texts in documents.items()}
-    source = {"namespace": namespace, **_release_name(draft.expected), "git": {"path": options.folder}}
-    _define(draft, options, f"the objects labelled {selector}", source)
-    return draft
+    scaffold.files = {file: "---\n".join(texts) for file, texts in documents.items()}
+    # An add-on can adopt the objects of a Helm release only if it has the same release name.
+    releases = {owner[1] for live in scaffold.expected_objects if (owner := get_owning_helm_release(live["metadata"]))}
+    release_name = {"releaseName": releases.pop()} if len(releases) == 1 else {}
+    fields = {"namespace": namespace, **release_name, "git": {"path": options.source_dir}}
+    _add_definition(scaffold, options, f"the objects that match {selector}", fields)
+    return scaffold
 
 
-def _chart_source(release: HelmRelease, options: DraftOptions) -> tuple[str, dict[str, Any]]:
+def _build_chart_source(release: HelmRelease, options: ScaffoldOptions) -> tuple[str, dict[str, Any]]:
     if options.chart_path:
         return "git", {"path": options.chart_path}
     if options.chart_repo:
-        return "helm", {"repo": options.chart_repo, "chart": release.chart, "version": release.version}
+        return "helm", {"repo": options.chart_repo, "chart": release.chart_name, "version": release.chart_version}
     raise AdoptionError(
-        f"runs chart {release.chart} {release.version}, and Helm does not record where a chart came from",
+        f"cannot locate chart {release.chart_name} {release.chart_version}, because Helm does not store its source",
         subject=f"Helm release {release.namespace}/{release.name}",
-        hint="give the URL of its repository as addon_adopt_chart_repo (see helm repo list), or its folder in the "
-        "gitops repository as addon_adopt_chart_path",
+        hint="set addon_adopt_chart_repo to the repository URL (see helm repo list), or addon_adopt_chart_path to the "
+        "chart's directory in addon_repo",
     )
 
 
-def _release_name(objects: list[Manifest]) -> dict[str, str]:
-    """Objects of a Helm release are only taken over by the add-on that names it."""
-    names = {release[1] for live in objects if (release := helm_release_of(live["metadata"]))}
-    return {"releaseName": names.pop()} if len(names) == 1 else {}
-
-
-def _about_secrets(names: list[str], options: DraftOptions) -> list[str]:
-    """The warning that says what became of them. :raises AdoptionError: nobody said what is to."""
+def _enforce_secret_policy(names: list[str], options: ScaffoldOptions) -> list[str]:
+    """Return a warning about the detected secrets, or raise `AdoptionError` if the policy is `fail`."""
     if not names:
         return []
-    if options.secrets == "refuse":
+    listed = format_list(names, _MAX_LISTED_SECRETS)
+    if options.secret_policy == "fail":
         raise AdoptionError(
-            f"nothing was written, since this looks secret: {listed(names, _MOST_NAMED)}",
-            hint="set addon_adopt_secrets to omit to leave it out, or to write to have it in git as plain text; list "
-            "what is no secret in addon_adopt_not_secret",
+            f"found possible secrets, so no files were written: {listed}",
+            hint='set addon_adopt_secrets to "omit" to exclude the secrets, or to "write" to store them in git as '
+            "plain text. List false positives in addon_adopt_not_secret",
         )
-    what = "left out, since it looks secret" if options.secrets == "omit" else "secrets as plain text in the files"
-    return [f"{what}: {listed(names, _MOST_NAMED)}"]
+    if options.secret_policy == "omit":
+        return [f"omitted possible secrets: {listed}"]
+    return [f"the files contain secrets in plain text: {listed}"]
 
 
-def _define(draft: Draft, options: DraftOptions, origin: str, fields: dict[str, Any]) -> None:
-    first = {"name": options.name, "namespace": fields["namespace"], "createNamespace": True, "adopt": True}
-    text = f"# Taken over from {printable(origin)}.\n{dump_yaml(first | fields)}"
+def _add_definition(scaffold: Scaffold, options: ScaffoldOptions, origin: str, fields: dict[str, Any]) -> None:
+    head = {"name": options.name, "namespace": fields["namespace"], "createNamespace": True, "adopt": True}
+    text = f"# Adopted from {sanitize_line(origin)}.\n{dump_yaml(head | fields)}"
     parse_definition(text, options.definition_file)
-    draft.files[options.definition_file] = text
+    scaffold.files[options.definition_file] = text

@@ -1,7 +1,7 @@
-"""Prepares a cluster once: the record kind, the state namespace, the acting account, the roles and the hash key.
+"""Install the CRD, the state namespace, the service account, the roles and the hash key.
 
-Everything but the key is applied again each time, so that an upgrade of the collection is one more bootstrap. The key
-is created when there is none and never touched again: every digest in every record hangs on it.
+Every run applies the objects again, which upgrades them. The hash key is created once and never changed, because all
+stored digests depend on it.
 """
 
 from __future__ import annotations
@@ -9,194 +9,176 @@ from __future__ import annotations
 import base64
 import secrets
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
 from ...common.errors import BootstrapError, ReadinessError
-from ...common.files import private_folder
+from ...common.files import private_temp_directory
 from ...common.names import (
-    ACTING_ACCOUNT,
-    KEY_FIELD,
-    KEY_SECRET,
-    RBAC_GROUP,
-    RECORD_CRD,
-    RECORD_GROUP,
-    RECORD_KIND,
-    RECORD_VERSION,
+    ADDON_CRD_NAME,
+    ADDON_GROUP,
+    ADDON_KIND,
+    ADDON_VERSION,
+    HMAC_KEY_FIELD,
+    HMAC_KEY_SECRET,
+    IMPERSONATED_SERVICE_ACCOUNT,
     STATE_SECRET_TYPE,
 )
-from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts, poll_until
-from ...k8s.api.auth import AccessOptions, resolve
-from ...k8s.api.client import Client, delete_options
-from ...k8s.api.discovery import DEFINITIONS, discover
+from ...common.reasons import Code, Reason
+from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts
+from ...k8s.api.auth import ConnectionOptions, resolve_credentials
+from ...k8s.api.client import Client, build_delete_options
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.discovery import Discovery
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.objects import Manifest, key_of
-from ...k8s.redact.redactor import Mask, Placeholders
-from ...k8s.ssa.diff import Difference, difference
-from .crd import record_crd
-from .roles import Subject, account_binding, rbac_path, role_bindings, role_objects
+from ...k8s.manifest.objects import Manifest, get_object_key
+from ...k8s.redact.redactor import PlaceholderGenerator, Redactor
+from ...k8s.ssa.diff import ObjectDiff, compute_diff
+from .crd import build_addon_crd
+from .roles import Subject, build_role_bindings, build_roles, build_service_account_binding
 
-_NAMESPACES = "/api/v1/namespaces"
-
-State = Literal["unchanged", "created", "updated", "removed", "kept"]
+BootstrapState = Literal["unchanged", "created", "updated", "removed", "kept"]
 
 
 @dataclass(frozen=True, slots=True)
-class Prepared:
-    """One object of the bootstrap, what became of it, and how it differed.
-
-    ``reason`` says why it is kept; ``uid`` is that of an object that was removed.
-    """
+class BootstrapChange:
+    """The result for one object. A kept object has a `reason`, and a removed object has a `uid`."""
 
     title: str
-    state: State
-    difference: Difference
-    reason: str = ""
+    state: BootstrapState
+    diff: ObjectDiff = field(default_factory=lambda: ObjectDiff("", "", []))
+    reason: Reason | None = None
     uid: str = ""
 
     @property
     def changed(self) -> bool:
+        """True if the object was written or deleted, or would be in check mode."""
         return self.state in ("created", "updated", "removed")
 
 
-def bootstrap(
-    access: AccessOptions,
+def install_bootstrap(
+    access: ConnectionOptions,
     namespace: str,
     subjects: Mapping[str, list[Subject] | None],
     *,
-    check: bool,
+    check_mode: bool,
     timeouts: Timeouts = DEFAULT_TIMEOUTS,
-) -> list[Prepared]:
-    """Apply what is missing or differs; with ``check`` only say so.
+) -> list[BootstrapChange]:
+    """Create or update the bootstrap objects.
 
-    :param subjects: by role, who it is bound to: exactly these, nobody for none. The bindings of a role without an
-        entry, or with ``None``, stay as they are.
-    :raises BootstrapError: when the cluster holds what this version can't prepare without losing records.
-    :raises ClusterError: when the cluster can't be used or the caller lacks a right.
+    `subjects` maps each role to all of its subjects. An empty list deletes the role's bindings, and None keeps them.
+
+    Raises:
+        BootstrapError: An object is being deleted, or updating the CRD would lose Addon resources.
     """
-    credential = resolve(access)
-    with private_folder() as folder:
-        client = Client(credential, files=folder, timeouts=timeouts)
-        mask = Mask(Placeholders(secrets.token_bytes(32)))
-        prepared = []
-        for manifest in [record_crd(), *_own_place(namespace), account_binding(namespace), *role_objects(namespace)]:
-            prepared.append(_apply(client, manifest, mask, check=check))
-            if manifest["kind"] == "CustomResourceDefinition" and not check:
-                _wait_until_served(client, timeouts)
-        for role, bound in subjects.items():
-            for binding in role_bindings(role, namespace, bound or []) if bound is not None else []:
-                if bound:
-                    prepared.append(_apply(client, binding, mask, check=check))
-                elif gone := remove(client, binding, mask, check=check):
-                    prepared.append(gone)
-        return [*prepared, _key(client, namespace, mask, check=check)]
+    credential = resolve_credentials(access)
+    with private_temp_directory() as cert_dir:
+        client = Client(credential, cert_dir=cert_dir, timeouts=timeouts)
+        changes = [_apply(client, build_addon_crd(), check_mode)]
+        if not check_mode:
+            _wait_for_crd(client, timeouts)
+        account = build_object("v1", "ServiceAccount", IMPERSONATED_SERVICE_ACCOUNT, namespace)
+        manifests = [
+            build_object("v1", "Namespace", namespace),
+            # The account is only impersonated. No pod runs with it.
+            account | {"automountServiceAccountToken": False},
+            build_service_account_binding(namespace),
+            *build_roles(namespace),
+        ]
+        changes += [_apply(client, manifest, check_mode) for manifest in manifests]
+        for role, members in subjects.items():
+            for binding in [] if members is None else build_role_bindings(role, namespace, members):
+                if members:
+                    changes.append(_apply(client, binding, check_mode))
+                elif removed := delete_bootstrap_object(client, binding, check_mode=check_mode):
+                    changes.append(removed)
+        return [*changes, _ensure_hash_key(client, namespace, check_mode)]
 
 
-def _own_place(namespace: str) -> list[Manifest]:
-    return [
-        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}},
-        {
-            "apiVersion": "v1",
-            "kind": "ServiceAccount",
-            "metadata": {"name": ACTING_ACCOUNT, "namespace": namespace},
-            # No pod runs with this account: it is only ever acted as.
-            "automountServiceAccountToken": False,
-        },
-    ]
+def delete_bootstrap_object(client: Client, manifest: Manifest, *, check_mode: bool) -> BootstrapChange | None:
+    """Delete an object with a UID precondition. Return None if it does not exist."""
+    title, path = str(get_object_key(manifest)), get_bootstrap_object_path(manifest)
+    live = client.get_or_none(path)
+    if live is None:
+        return None
+    if not check_mode and not live["metadata"].get("deletionTimestamp"):
+        try:
+            client.delete(path, build_delete_options(live["metadata"]["uid"]))
+        except ApiError as error:
+            if not error.is_not_found:
+                raise error.with_context(subject=title) from error
+    return BootstrapChange(title, "removed", _diff(live, None), uid=live["metadata"]["uid"])
 
 
-def path_of_own(manifest: Manifest) -> str:
-    """Where the server has one of the objects that bootstrap makes."""
-    metadata = manifest["metadata"]
-    match manifest["kind"]:
-        case "CustomResourceDefinition":
-            return f"{DEFINITIONS}/{metadata['name']}"
-        case "Namespace":
-            return f"{_NAMESPACES}/{metadata['name']}"
-        case "ServiceAccount" | "Secret" as kind:
-            return f"{_NAMESPACES}/{metadata['namespace']}/{kind.lower()}s/{metadata['name']}"
-        case "Lease":
-            return f"/apis/coordination.k8s.io/v1/namespaces/{metadata['namespace']}/leases/{metadata['name']}"
-        case kind:
-            assert manifest["apiVersion"].startswith(RBAC_GROUP), kind
-            return rbac_path(manifest)
+def build_object(api_version: str, kind: str, name: str, namespace: str = "") -> Manifest:
+    """Build a manifest that only identifies an object."""
+    metadata = {"name": name, "namespace": namespace} if namespace else {"name": name}
+    return {"apiVersion": api_version, "kind": kind, "metadata": metadata}
 
 
-def _apply(client: Client, manifest: Manifest, mask: Mask, *, check: bool) -> Prepared:
-    title, path = str(key_of(manifest)), path_of_own(manifest)
-    live = client.find(path)
+def get_bootstrap_object_path(manifest: Manifest) -> str:
+    """Return the API path of a bootstrap object. No discovery is needed, because all kinds have regular plurals."""
+    key = get_object_key(manifest)
+    scope = f"/namespaces/{key.namespace}" if key.namespace else ""
+    return f"/{'apis' if key.group else 'api'}/{manifest['apiVersion']}{scope}/{key.kind.lower()}s/{key.name}"
+
+
+def _apply(client: Client, manifest: Manifest, check_mode: bool) -> BootstrapChange:
+    title, path = str(get_object_key(manifest)), get_bootstrap_object_path(manifest)
+    live = client.get_or_none(path)
     if live is not None:
-        _refuse_loss(title, live, manifest)
+        _require_updatable(title, live)
     try:
         response = client.apply(path, manifest, dry_run=True, force=True)
     except ApiError as error:
-        if not (check and error.not_found_namespace):
-            raise error.about(subject=title) from error
-        # The namespace comes with the same bootstrap.
-        return Prepared(title, "created", difference(None, manifest, mask))
-    shown = difference(live, response.body, mask)
-    if live is not None and not shown.changed:
-        return Prepared(title, "unchanged", shown)
-    if not check:
+        if not (check_mode and error.missing_namespace):
+            raise error.with_context(subject=title) from error
+        # A real run would have created the namespace by now.
+        return BootstrapChange(title, "created", _diff(None, manifest))
+    diff = _diff(live, response.body)
+    if live is not None and not diff.changed:
+        return BootstrapChange(title, "unchanged")
+    if not check_mode:
         client.apply(path, manifest, force=True)
-    return Prepared(title, "created" if live is None else "updated", shown)
+    return BootstrapChange(title, "created" if live is None else "updated", diff)
 
 
-def _refuse_loss(title: str, live: Manifest, manifest: Manifest) -> None:
-    """:raises BootstrapError: what lives is going away, or holds records in a version that the new one has not."""
+def _require_updatable(title: str, live: Manifest) -> None:
     if live["metadata"].get("deletionTimestamp"):
-        # The server accepts an apply onto it, and deletes it all the same (observed).
-        raise BootstrapError("is being deleted", subject=title, hint="wait until it is gone, then bootstrap again")
-    if manifest["kind"] != "CustomResourceDefinition":
-        return
-    known = {version["name"] for version in manifest["spec"]["versions"]}
-    unknown = [version for version in (live.get("status") or {}).get("storedVersions") or [] if version not in known]
-    if unknown:
+        # The API server would accept the apply, and then delete the object anyway.
+        hint = "wait until the deletion finishes, then run the bootstrap again"
+        raise BootstrapError("the object is being deleted", subject=title, hint=hint, code=Code.BOOTSTRAP_FAILED)
+    stored_versions = (live.get("status") or {}).get("storedVersions") or []
+    if unknown := [version for version in stored_versions if version != ADDON_VERSION]:
         raise BootstrapError(
-            f"holds records in version {', '.join(unknown)}, which this version of the collection does not have",
+            f"Addon resources are stored in unsupported version {', '.join(unknown)}",
             subject=title,
-            hint="bootstrap with the newer version of the collection that made them",
+            hint="upgrade the collection, then run the bootstrap again",
+            code=Code.BOOTSTRAP_FAILED,
         )
 
 
-def remove(client: Client, manifest: Manifest, mask: Mask, *, check: bool) -> Prepared | None:
-    """Delete one object, exactly the one that is there now; ``None`` when there is none."""
-    path = path_of_own(manifest)
-    live = client.find(path)
-    if live is None:
-        return None
-    if not check and not live["metadata"].get("deletionTimestamp"):
-        try:
-            client.delete(path, delete_options(live["metadata"]["uid"]))
-        except ApiError as error:
-            if not error.not_found:
-                raise error.about(subject=str(key_of(manifest))) from error
-    return Prepared(str(key_of(manifest)), "removed", difference(live, None, mask), uid=live["metadata"]["uid"])
+def _ensure_hash_key(client: Client, namespace: str, check_mode: bool) -> BootstrapChange:
+    data = {HMAC_KEY_FIELD: base64.b64encode(secrets.token_bytes(32)).decode()}
+    manifest = build_object("v1", "Secret", HMAC_KEY_SECRET, namespace) | {"type": STATE_SECRET_TYPE, "data": data}
+    title, path = str(get_object_key(manifest)), get_bootstrap_object_path(manifest)
+    live = client.get_or_none(path)
+    if live and (live.get("data") or {}).get(HMAC_KEY_FIELD):
+        return BootstrapChange(title, "unchanged")
+    if not check_mode:
+        client.create(path.rpartition("/")[0], manifest, lambda created: created.get("data") == data)
+    return BootstrapChange(title, "created", _diff(None, manifest))
 
 
-def _key(client: Client, namespace: str, mask: Mask, *, check: bool) -> Prepared:
-    collection = f"{_NAMESPACES}/{namespace}/secrets"
-    manifest: Manifest = {
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": KEY_SECRET, "namespace": namespace},
-        "type": STATE_SECRET_TYPE,
-        "data": {KEY_FIELD: base64.b64encode(secrets.token_bytes(32)).decode()},
-    }
-    title = str(key_of(manifest))
-    existing = client.find(f"{collection}/{KEY_SECRET}")
-    if existing and (existing.get("data") or {}).get(KEY_FIELD):
-        return Prepared(title, "unchanged", difference(existing, existing, mask))
-    if not check:
-        client.create(collection, manifest, lambda found: found.get("data") == manifest["data"])
-    return Prepared(title, "created", difference(None, manifest, mask))
-
-
-def _wait_until_served(client: Client, timeouts: Timeouts) -> None:
-    def is_served() -> bool:
-        return discover(client).find(RECORD_GROUP, RECORD_VERSION, RECORD_KIND) is not None
-
-    if not poll_until(is_served, bool, timeout=timeouts.prerequisite, interval=timeouts.poll / 2):
+def _wait_for_crd(client: Client, timeouts: Timeouts) -> None:
+    cluster = Cluster(client, Discovery("", []), timeouts)
+    if cluster.wait_until_served([f"{ADDON_GROUP}/{ADDON_VERSION}/{ADDON_KIND}"], timeouts.prerequisite):
         raise ReadinessError(
-            f"was not served within {timeouts.prerequisite:.0f} s", subject=RECORD_CRD, hint="look at its conditions"
+            f"the API server does not serve the CRD after {timeouts.prerequisite:.0f}s",
+            subject=ADDON_CRD_NAME,
+            hint="check the conditions of the CRD",
         )
+
+
+def _diff(before: Manifest | None, after: Manifest | None) -> ObjectDiff:
+    return compute_diff(before, after, Redactor(PlaceholderGenerator(secrets.token_bytes(32))))

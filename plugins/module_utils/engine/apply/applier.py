@@ -1,347 +1,293 @@
-"""Applies what the plan says differs: namespaces and kinds first and waited for, then the rest along the graph."""
+"""Apply a plan: namespaces and CRDs first, then the other objects in dependency order. Then wait for readiness."""
 
 from __future__ import annotations
 
-import threading
 import time
-from collections.abc import Callable, Collection
-from dataclasses import dataclass, field
+from collections.abc import Collection
 from functools import cached_property
 from typing import Literal
 
 from ...addon.bundle import Bundle
-from ...addon.plan import APPLIES, Plan, PlanItem, layer_lines
-from ...addon.result import AppliedObject, Outcome
-from ...common.dag import Slots
+from ...addon.plan import APPLY_ACTIONS, Plan, PlanItem, format_layers
+from ...addon.result import AddonResult, AppliedObject
+from ...common.dag import WorkerSlots
 from ...common.errors import AddonError, PlanError, ReadinessError
-from ...common.progress import Pace
-from ...common.text import listed
-from ...common.timeouts import poll_until
-from ...k8s.api.discovery import Discovery
+from ...common.reasons import Code
+from ...common.text import format_list
 from ...k8s.api.errors import ApiError
-from ...k8s.api.lease import Renewal
+from ...k8s.api.lease import LeaseRenewer
 from ...k8s.health.kstatus import Readiness
-from ...k8s.manifest.crds import describe_kind, is_definition, kinds_of_definition
-from ...k8s.manifest.graph import ObjectOrder
-from ...k8s.manifest.kinds import API_SERVICE, WEBHOOK_CONFIGURATIONS
-from ...k8s.manifest.objects import ObjectKey, join_api_version, mapping_of
-from ...k8s.redact.redactor import Mask
-from ..plan.prerequisites import comes_after, comes_first, lacking
-from ..prune.pruner import prunable, prune_first
-from ..run.applied_revision import save_applied_version
-from ..run.context import Progress, Session, failure_kept
-from ..run.dependencies import plan_past_gates, planned_bundle
-from ..run.lock import held
-from ..run.store import write_ahead
-from .scheduler import ObjectWalk, Walked
-from .wait import readiness_watch, unready_error
+from ...k8s.manifest.crds import is_crd, list_provided_kinds
+from ...k8s.manifest.graph import ObjectGraph
+from ...k8s.manifest.kinds import API_SERVICE, WEBHOOK_CONFIGURATION_KINDS
+from ...k8s.manifest.objects import ObjectKey, as_dict, join_api_version
+from ..plan.prerequisites import find_missing_prerequisite, get_dependency_edges, is_prerequisite
+from ..prune.pruner import delete_objects, list_prune_candidates
+from ..run.applied_revision import save_applied_revision
+from ..run.context import AddonContext
+from ..run.lock import hold_lock
+from ..run.write_ahead import write_status_ahead
+from .scheduler import ApplyProblems, ApplyScheduler
+from .wait import create_readiness_watcher, diagnose_unready
 from .writer import ObjectWriter
 
-Stage = Literal["prerequisites", "all"]
+ApplyStage = Literal["prerequisites", "all"]
 
-_NAMED = 3
-_NAMED_HELD_BACK = 10
+_MAX_LISTED = 3
+_MAX_BLOCKED_LISTED = 10
 
 
-def apply(session: Session, name: str, stage: Stage, progress: Progress) -> list[PlanItem]:
-    """Carry out one stage of the plan; returns the items that were applied.
+def apply(addon: AddonContext, stage: ApplyStage) -> list[PlanItem]:
+    """Apply one stage of the plan and return its items. Applied objects are recorded even if the stage fails.
 
-    :raises PlanError: when a gate holds the plan back, or an object can't be applied; what was applied is recorded.
-        Also at the end of all, when the plan leaves something out.
-    :raises ReadinessError: when objects are not ready in time; what waits for them is not applied.
+    Raises:
+        PlanError: A gate stops the plan, an object cannot be applied, or the plan skips an object.
+        ReadinessError: Objects failed or did not become ready in time. Objects that depend on them are not applied.
     """
-    plan, bundle = plan_past_gates(session, name), planned_bundle(session, name)
-    outcome = session.directory.outcome(name)
-    due = due_items(plan, outcome, stage)
-    with failure_kept(session, name), held(session, name) as renewal:
-        application = _Application(session, plan, bundle, renewal, progress)
-        # An upgrade whose pre hooks fail leaves the version before as the one that runs.
-        if not plan.uninstall and (stage == "all" or not session.record(name).applied_before):
-            save_applied_version(session, plan, bundle)
-        if due:
-            if not outcome.applied:
-                tell_layers(name, due_items(plan, outcome, "all"), progress)
-            write_ahead(session, name)
-            application.run(due)
+    plan, bundle = addon.require_unblocked_plan()
+    result = addon.load_result()
+    pending = list_pending_items(plan, result, stage)
+    with addon.capture_failure(), hold_lock(addon) as renewer:
+        applier = _Applier(addon, plan, bundle, renewer)
+        # If the pre-upgrade hooks fail, the previous revision is still the one that is installed.
+        if not plan.uninstall and (stage == "all" or not addon.resource.was_applied):
+            save_applied_revision(addon, plan, bundle)
+        if pending:
+            if not result.applied and len(layers := format_layers(list_pending_items(plan, result, "all"))) > 1:
+                for line in layers:
+                    addon.report_progress(line)
+            write_status_ahead(addon, plan, bundle)
+            applier.apply(pending)
         if stage == "all":
-            application.wait()
-    return due
+            applier.wait()
+    return pending
 
 
-def due_items(plan: Plan, outcome: Outcome, stage: Stage) -> list[PlanItem]:
-    """Items of a stage that were not applied yet in this run."""
-    done = {item.key for item in outcome.applied}
+def list_pending_items(plan: Plan, result: AddonResult, stage: ApplyStage) -> list[PlanItem]:
+    """List the items of a stage that this run has not applied yet."""
+    applied = {item.key for item in result.applied}
     return [
         item
         for item in plan.items
-        if item.action in APPLIES and item.key not in done and (stage == "all" or comes_first(item))
+        if item.action in APPLY_ACTIONS and item.key not in applied and (stage == "all" or is_prerequisite(item))
     ]
 
 
-def tell_layers(name: str, items: list[PlanItem], progress: Progress) -> None:
-    """Say in which order objects are going to be applied, if they are not applied all at once."""
-    lines = layer_lines(items)
-    for line in lines if len(lines) > 1 else []:
-        progress(f"{name}: {line}")
+class _Applier:
+    """The state of one apply step."""
 
-
-@dataclass
-class _Application:
-    session: Session
-    plan: Plan
-    bundle: Bundle
-    renewal: Renewal
-    progress: Progress
-    _applied: dict[ObjectKey, AppliedObject] = field(default_factory=dict)
-    _completed: set[ObjectKey] = field(default_factory=set)
-    _problems: Walked = field(default_factory=Walked)
-    _written: float = field(default_factory=time.monotonic)
-    _mutex: threading.Lock = field(default_factory=threading.Lock)
-
-    def __post_init__(self) -> None:
-        self.name = self.bundle.name
-        self._bodies = {item.key: item.manifest for item in self.bundle.objects}
-        self._versions = {item.key: item.version for item in self.plan.items}
-        self._bodies |= {item.key: item.body for item in self.plan.items if item.body is not None}
-
-    @cached_property
-    def _mask(self) -> Mask:
-        """What hides the secrets of all objects of the add-on in messages."""
-        sent = [manifest for item in self.plan.items for manifest in (item.body, item.first) if manifest is not None]
-        return self.session.mask(self.name).with_secrets_of([*self.bundle.manifests(), *sent])
-
-    @cached_property
-    def _writer(self) -> ObjectWriter:
-        return ObjectWriter(self.session, self.name, self._mask, self.progress, self.renewal.lost, self._slots.gives_up)
-
-    @cached_property
-    def _order(self) -> ObjectOrder:
-        return ObjectOrder.of(item.manifest for item in self.bundle.objects)
-
-    @cached_property
-    def _slots(self) -> Slots:
-        return Slots(self.session.info.options.workers)
-
-    # Applying
-
-    def run(self, due: list[PlanItem]) -> None:
-        """Apply these items along the graph; what was applied is in the outcome, whatever happens.
-
-        :raises AddonError: when a namespace or a kind can't be applied; nothing that comes after them is, then.
-        """
-        prerequisites = [item for item in due if comes_first(item)]
-        rest = [item for item in due if not comes_first(item)]
-        try:
-            if prerequisites:
-                problems = self._walk(prerequisites)
-                if problems.any:
-                    raise self._error(problems)
-                self._wait_until_served(prerequisites)
-            rest = self._clear_the_way(rest)
-            if rest:
-                self._verify_simulated(rest)
-                self._problems = self._walk(rest)
-        finally:
-            self._save()
-
-    def _clear_the_way(self, items: list[PlanItem]) -> list[PlanItem]:
-        """Change or delete the webhook configurations that refuse some of these objects; what is left to apply."""
-        found = {item.in_the_way for item in items if item.in_the_way}
-        keys = {key for key in found if key.group_kind in WEBHOOK_CONFIGURATIONS}
-        if keys:
-            self._tell(f"first {listed([str(key) for key in sorted(keys)], _NAMED)}, which refuses what comes next")
-        changing = [item for item in items if item.key in keys]
-        if changing and (problems := self._walk(changing)).any:
-            raise self._error(problems)
-        self._save()
-        outcome = self.session.directory.outcome(self.name)
-        if leaving := [item for item in prunable(self.plan, outcome) if item.key in keys]:
-            prune_first(self.session, self.name, leaving, self.renewal, self.progress)
-        return [item for item in items if item.key not in keys]
-
-    def _walk(self, items: list[PlanItem]) -> Walked:
-        with readiness_watch(self.session, self.name, self.renewal.lost) as watch:
-            walk = ObjectWalk(
-                order=self._order,
-                standing={item.key: item for item in self.plan.items if item.managed and not item.completed},
-                write=self._apply,
-                watch=watch,
-                seconds=self._seconds,
-                progress=self._tell,
-                timeouts=self.session.timeouts,
-            )
-            walked = walk.run(items, self._slots, self.renewal.lost)
-            self._completed |= watch.completed()
-        self.renewal.check()
-        return walked
-
-    def _apply(self, item: PlanItem) -> str:
-        applied = self._writer.write(item, self._bodies[item.key])
-        with self._mutex:
-            self._written = time.monotonic()
-            if applied:
-                self._applied[item.key] = applied
-        return applied.facts.resource_version if applied else ""
-
-    def _verify_simulated(self, items: list[PlanItem]) -> None:
-        """Dry-run what could only be simulated before, so that a refusal stops the run before the first real write."""
-        due = {item.key for item in items}
-
-        def refusal(item: PlanItem) -> str:
-            try:
-                self._writer.rehearse(item, self._bodies[item.key])
-            except ApiError as error:
-                if not lacking(error, comes_after(self._order, item, due)):
-                    return f"{item.key}: {self._mask.text(error.message)}"
-            return ""
-
-        simulated = [item for item in items if item.verdict == "simulated"]
-        if refused := list(filter(None, self.session.each(refusal, simulated, self._far))):
-            more = f" (and {len(refused) - 1} more)" if len(refused) > 1 else ""
-            raise PlanError(f"{refused[0]}{more}", addon=self.name, hint="nothing but namespaces and kinds was applied")
-
-    def _far(self, done: int, total: int) -> None:
-        self._tell(f"checked {done} of {total} objects that could not be checked before")
-
-    def _wait_until_served(self, items: list[PlanItem]) -> None:
-        """Wait for the kinds of new and changed CustomResourceDefinitions, by condition and in discovery."""
-        definitions = [item for item in items if is_definition(self._bodies[item.key])]
-        if not definitions:
-            return
-        states = self._unready(definitions, self.session.timeouts.crd_served)
-        if error := self._late(states, self.session.timeouts.crd_served):
-            raise error
-        wanted = sorted({kind[:3] for item in definitions for kind in kinds_of_definition(self._bodies[item.key])})
-
-        def unserved(found: Discovery) -> list[str]:
-            return [describe_kind(*kind) for kind in wanted if found.find(*kind) is None]
-
-        if missing := self._rediscover(unserved):
-            raise ReadinessError(f"{missing[0]} is not served yet", addon=self.name)
-
-    def _rediscover(self, missing: Callable[[Discovery], list[str]]) -> list[str]:
-        """Ask what is served until nothing is missing any more; what still is after a while."""
-        timeouts = self.session.timeouts
-        pace = Pace(timeouts.progress)
-
-        def report(found: list[str], elapsed: float) -> None:
-            if pace.is_due():
-                self._tell(f"waiting until these are served, {elapsed:.0f} s: {listed(found, _NAMED)}")
-
-        return poll_until(
-            lambda: missing(self.session.rediscover()),
-            lambda found: not found,
-            timeout=timeouts.crd_served,
-            interval=timeouts.poll,
-            on_retry=report,
-            sleep=self.renewal.lost.wait,
+    def __init__(self, addon: AddonContext, plan: Plan, bundle: Bundle, renewer: LeaseRenewer) -> None:
+        self._addon = addon
+        self._cluster = addon.cluster
+        self._plan = plan
+        self._bundle = bundle
+        self._renewer = renewer
+        self._timeout = float(addon.definition.wait)
+        self._desired = {item.key: item.manifest for item in bundle.objects}
+        self._desired |= {item.key: item.request.desired for item in plan.items if item.request.desired is not None}
+        self._slots = WorkerSlots(addon.info.options.workers)
+        self._writer = ObjectWriter(
+            cluster=addon.cluster,
+            addon=addon.name,
+            hash_key=addon.connection.hash_key,
+            deletion_timeout=max(self._timeout, addon.cluster.timeouts.recreate_deletion),
+            on_progress=addon.report_progress,
+            stop=renewer.lost,
+            release_slot=self._slots.release_temporarily,
         )
+        self._unsaved: dict[ObjectKey, AppliedObject] = {}
+        self._completed_jobs: set[ObjectKey] = set()
+        self._problems = ApplyProblems()
+        self._last_write = time.monotonic()
 
-    # Readiness
-
-    @property
-    def _seconds(self) -> float:
-        return float(self.session.directory.definition(self.name).definition.wait)
+    def apply(self, items: list[PlanItem]) -> None:
+        """Apply the items. Raise immediately if a prerequisite fails. The `wait` method raises other failures."""
+        try:
+            if prerequisites := [item for item in items if is_prerequisite(item)]:
+                self._apply_or_raise(prerequisites)
+                self._wait_for_crds([item for item in prerequisites if is_crd(self._desired[item.key])])
+            if remaining := self._fix_blocking_webhooks([item for item in items if not is_prerequisite(item)]):
+                self._verify_simulated(remaining)
+                self._problems = self._schedule(remaining)
+        finally:
+            self._save_progress()
 
     def wait(self) -> None:
-        """Wait until the add-on's objects are ready: what was applied, or all when they were not known to be.
-
-        :raises AddonError: for everything that did not work, also before.
-        """
-        outcome = self.session.directory.outcome(self.name)
-        healthy_before = self.session.record(self.name).condition("Healthy") == "True"
-        waited_before = self.session.record(self.name).condition("Healthy") == "False"
-        applied = {item.key for item in outcome.applied}
-        problems = self._problems
-        if healthy_before and not applied and not problems.any and not self.plan.left_out_reason:
+        """Wait for the applied objects, or for all objects if the add-on was not healthy. Then raise any problems."""
+        result, problems, skipped = self._addon.load_result(), self._problems, self._plan.skipped_reason
+        was_healthy = self._addon.resource.status.get_condition_status("Healthy")
+        applied = {item.key for item in result.applied}
+        if was_healthy == "True" and not (applied or problems.has_problems or skipped):
             return
-        leave = {*problems.failed, *problems.unready, *(one.key for one in problems.held_back)}
-        leave |= {*outcome.completed, *(item.key for item in self.plan.items if item.completed)}
+        settled = {
+            *problems.failed,
+            *problems.unready,
+            *(item.key for item in problems.blocked),
+            *result.completed_jobs,
+        }
         items = [
             item
-            for item in self.plan.items
-            if item.managed and item.key not in leave and (item.key in applied or not healthy_before)
+            for item in self._plan.items
+            if item.is_managed
+            and not item.completed
+            and item.key not in settled
+            and (item.key in applied or was_healthy != "True")
         ]
-        outcome.healthy, outcome.held_back = False, problems.held_back
-        self.session.directory.save_outcome(outcome)
-        seconds = self._seconds
-        if problems.any:
-            # It has lasted long enough when it lasted until here for what is late.
-            seconds = max(seconds - (time.monotonic() - self._written), 0.0)
-        problems.unready.update(self._unready(items, seconds))
-        outcome.completed = sorted({*outcome.completed, *self._completed})
-        self._rediscover_apis(applied - problems.unready.keys())
-        left_out = bool(self.plan.left_out_reason)
-        if problems.only_unready and not left_out and (waited_before or not self._seconds):
-            # `wait: 0` means not to wait: health is looked at once, for the record. And when the wait of an earlier run
-            # ran out, this one goes on to prune: what left the source may be what holds the others up.
-            outcome.unready = str(self._error(problems)) if self._seconds else ""
-        elif problems.any or left_out:
-            # What is not there at all says nothing of what is.
-            outcome.healthy = False if problems.unready else None
-            self.session.directory.save_outcome(outcome)
-            raise self._error(problems)
+        with self._addon.edit_result() as result:
+            result.healthy, result.blocked = False, problems.blocked
+        # After a problem, the time that the scheduler has already waited counts toward the timeout.
+        elapsed = time.monotonic() - self._last_write if problems.has_problems else 0.0
+        problems.unready.update(self._wait_for_readiness(items, max(self._timeout - elapsed, 0.0)))
+        self._wait_for_api_services(applied - problems.unready.keys())
+        self._save_progress()
+        if problems.has_only_unready and not skipped and (was_healthy == "False" or not self._timeout):
+            # `wait: 0` only records the health. If the add-on was already unhealthy, this run still prunes, because a
+            # stale object may be the cause.
+            message = str(self._build_error(problems)) if self._timeout else ""
+            with self._addon.edit_result() as result:
+                result.not_ready_message = message
+        elif problems.has_problems or skipped:
+            with self._addon.edit_result() as result:
+                # An object that was not applied does not show whether the add-on is healthy.
+                result.healthy = False if problems.unready else None
+            raise self._build_error(problems)
         else:
-            outcome.healthy = True
-        self.session.directory.save_outcome(outcome)
+            with self._addon.edit_result() as result:
+                result.healthy = True
 
-    def _unready(self, items: list[PlanItem], seconds: float) -> dict[ObjectKey, Readiness]:
-        """What of these is not ready after so many seconds, or has failed."""
-        written = {one.key: one.facts.resource_version for one in self.session.directory.outcome(self.name).applied}
-        with readiness_watch(self.session, self.name, self.renewal.lost) as watch:
+    @cached_property
+    def _graph(self) -> ObjectGraph:
+        return ObjectGraph.from_manifests(item.manifest for item in self._bundle.objects)
+
+    def _fix_blocking_webhooks(self, items: list[PlanItem]) -> list[PlanItem]:
+        """Update or delete the webhook configurations that reject some of the items, and return the other items."""
+        webhooks = filter(None, (item.blockers.webhook for item in items))
+        keys = {key for key in webhooks if key.group_kind in WEBHOOK_CONFIGURATION_KINDS}
+        if keys:
+            names = format_list([str(key) for key in sorted(keys)], _MAX_LISTED)
+            self._addon.report_progress(f"fixing unavailable webhooks first: {names}")
+        if updated := [item for item in items if item.key in keys]:
+            self._apply_or_raise(updated)
+        self._save_progress()
+        if stale := [item for item in list_prune_candidates(self._plan, self._addon.load_result()) if item.key in keys]:
+            delete_objects(self._addon, stale, self._renewer)
+        return [item for item in items if item.key not in keys]
+
+    def _verify_simulated(self, items: list[PlanItem]) -> None:
+        """Dry-run the items that were only simulated, so that a rejection stops the step before it writes any item."""
+        graph, pending = self._graph, {item.key for item in items}
+
+        def find_rejection(item: PlanItem) -> str:
+            try:
+                self._writer.dry_run(item, self._desired[item.key])
+            except ApiError as error:
+                if not find_missing_prerequisite(error, get_dependency_edges(graph, item, pending)):
+                    return f"{item.key}: {error.message}"
+            return ""
+
+        def report(done: int, total: int) -> None:
+            self._addon.report_progress(f"verified {done} of {total} simulated objects")
+
+        simulated = [item for item in items if item.verdict == "simulated"]
+        if rejections := list(filter(None, self._cluster.map_parallel(find_rejection, simulated, report))):
+            more = f" (and {len(rejections) - 1} more)" if len(rejections) > 1 else ""
+            hint = "fix the error and sync again. Only namespaces and CRDs were applied"
+            raise PlanError(f"{rejections[0]}{more}", hint=hint, code=Code.APPLY_FAILED)
+
+    def _apply_or_raise(self, items: list[PlanItem]) -> None:
+        if (problems := self._schedule(items)).has_problems:
+            raise self._build_error(problems)
+
+    def _schedule(self, items: list[PlanItem]) -> ApplyProblems:
+        with create_readiness_watcher(self._cluster, self._addon.definition, self._renewer.lost) as watcher:
+            problems = ApplyScheduler(
+                order=self._graph,
+                managed_items={item.key: item for item in self._plan.items if item.is_managed and not item.completed},
+                write=self._write,
+                watcher=watcher,
+                ready_timeout=self._timeout,
+                on_progress=self._addon.report_progress,
+                timeouts=self._cluster.timeouts,
+            ).run(items, self._slots, self._renewer.lost)
+            self._completed_jobs |= watcher.get_completed_jobs()
+        self._renewer.raise_if_lost()
+        return problems
+
+    def _write(self, item: PlanItem) -> str:
+        applied = self._writer.write(item, self._desired[item.key])
+        self._last_write = time.monotonic()
+        if applied is None:
+            return ""
+        self._unsaved[item.key] = applied
+        return applied.applied_state.resource_version
+
+    def _save_progress(self) -> None:
+        with self._addon.edit_result() as result:
+            result.completed_jobs = sorted({*result.completed_jobs, *self._completed_jobs})
+            result.applied += [self._unsaved.pop(item.key) for item in self._plan.items if item.key in self._unsaved]
+
+    def _wait_for_readiness(self, items: list[PlanItem], timeout: float) -> dict[ObjectKey, Readiness]:
+        """Return the objects that failed or, if none did, those that are not ready after the timeout."""
+        written = {item.key: item.applied_state.resource_version for item in self._addon.load_result().applied}
+        with create_readiness_watcher(self._cluster, self._addon.definition, self._renewer.lost) as watcher:
             for item in items:
-                watch.follow(item.key, item.version, written.get(item.key, item.resource_version))
-            states = watch.wait([item.key for item in items], seconds, self._tell)
-            self._completed |= watch.completed()
-        self.renewal.check()
-        notes = [f"{key}: {state.reason}" for key, state in states.items() if state.state == "ready" and state.reason]
+                watcher.track(item.key, item.version, written.get(item.key, item.live.resource_version))
+            states = watcher.wait([item.key for item in items], timeout, self._addon.report_progress)
+            self._completed_jobs |= watcher.get_completed_jobs()
+        self._renewer.raise_if_lost()
+        notes = [f"{key}: {state.message}" for key, state in states.items() if state.state == "ready" and state.message]
         if notes:
-            self._tell(f"ready, but {listed(notes, _NAMED)}")
+            self._addon.report_progress(f"ready, but {format_list(notes, _MAX_LISTED)}")
         unready = {key: state for key, state in states.items() if state.state != "ready"}
-        # What failed ended the wait for the others.
+        # A failure ends the wait early, so objects that are still waiting are not reported as timed out.
         return {key: state for key, state in unready.items() if state.state == "failed"} or unready
 
-    def _late(self, states: dict[ObjectKey, Readiness], seconds: float) -> ReadinessError | None:
-        return unready_error(self.session, self.name, self._versions, states, seconds, self._mask)
+    def _wait_for_crds(self, crds: list[PlanItem]) -> None:
+        """Wait until the CRDs are established and their kinds appear in discovery."""
+        if not crds:
+            return
+        timeout = self._cluster.timeouts.crd_served
+        if errors := self._diagnose(self._wait_for_readiness(crds, timeout), timeout):
+            raise errors[0]
+        kinds = list_provided_kinds(self._desired[item.key] for item in crds)
+        if missing := self._wait_until_served({f"{group}/{version}/{kind}" for group, version, kind, _ in kinds}):
+            raise ReadinessError(f"the API server does not serve {missing[0]} after {timeout:.0f}s")
 
-    def _rediscover_apis(self, keys: Collection[ObjectKey]) -> None:
-        """Learn what new APIs serve, for the add-ons that come after this one: that lags behind (observed: 25 s)."""
-        specs = [mapping_of(self._bodies.get(key, {}).get("spec")) for key in keys if key.group_kind == API_SERVICE]
-        served = {join_api_version(str(spec.get("group")), str(spec.get("version"))) for spec in specs}
-        if served:
-            self._rediscover(lambda found: sorted(served - set(found.api_versions())))
+    def _wait_for_api_services(self, keys: Collection[ObjectKey]) -> None:
+        """Wait until later add-ons can discover the aggregated APIs. Discovery can lag by 25 seconds."""
+        specs = [as_dict(self._desired.get(key, {}).get("spec")) for key in keys if key.group_kind == API_SERVICE]
+        if specs:
+            self._wait_until_served({join_api_version(str(api.get("group")), str(api.get("version"))) for api in specs})
 
-    def _tell(self, text: str) -> None:
-        self.progress(f"{self.name}: {self._mask.text(text)}")
+    def _wait_until_served(self, apis: Collection[str]) -> list[str]:
+        timeout = self._cluster.timeouts.crd_served
+        return self._cluster.wait_until_served(apis, timeout, self._addon.report_progress, self._renewer.lost)
 
-    def _save(self) -> None:
-        outcome = self.session.directory.outcome(self.name)
-        outcome.completed = sorted({*outcome.completed, *self._completed})
-        outcome.applied += [self._applied.pop(item.key) for item in self.plan.items if item.key in self._applied]
-        self.session.directory.save_outcome(outcome)
+    def _diagnose(self, unready: dict[ObjectKey, Readiness], timeout: float) -> list[ReadinessError]:
+        """Return the errors for objects that are not ready, and save the logs of their pods in the result."""
+        errors, pod_logs = diagnose_unready(self._cluster, self._addon.redactor, unready, timeout)
+        if pod_logs:
+            with self._addon.edit_result() as result:
+                result.pod_logs += pod_logs
+        return errors
 
-    def _error(self, problems: Walked) -> AddonError:
-        """One error for all that did not work: the first failure whole, the rest by name."""
-        parts = []
-        subject, hint = "", ""
-        failed = sorted(problems.failed)
-        if failed:
-            subject = str(failed[0])
-            error = problems.failed[failed[0]]
-            hint = error.hint
-            parts.append(error.message)
-            if failed[1:]:
-                parts.append(f"Also failed: {listed([str(key) for key in failed[1:]], _NAMED)}")
-        if self.plan.left_out_reason:
-            parts.append(self.plan.left_out_reason)
-        for failed_ones in (True, False):
-            states = {key: state for key, state in problems.unready.items() if (state.state == "failed") is failed_ones}
-            if unready := self._late(states, self._seconds):
-                parts.append(unready.message)
-                hint = hint or unready.hint
-        if problems.held_back:
-            shown = [f"{one.key} ({one.reason})" for one in problems.held_back]
-            parts.append(f"Not applied: {listed(shown, _NAMED_HELD_BACK)}")
-        kind = PlanError if failed or self.plan.left_out_reason else ReadinessError
-        message = ". ".join([parts[0], *(f"{part[0].upper()}{part[1:]}" for part in parts[1:])])
-        return kind(message, addon=self.name, subject=subject, hint=hint)
+    def _build_error(self, problems: ApplyProblems) -> AddonError:
+        """Combine all problems into one error. Only the first failed write is described in full."""
+        failed, skipped = sorted(problems.failed), self._plan.skipped_reason
+        errors = [problems.failed[key] for key in failed[:1]]
+        if failed[1:]:
+            errors.append(AddonError(f"also failed: {format_list([str(key) for key in failed[1:]], _MAX_LISTED)}"))
+        if skipped:
+            errors.append(AddonError(skipped))
+        errors += self._diagnose(problems.unready, self._timeout)
+        if blocked := [f"{item.key} ({item.reason})" for item in problems.blocked]:
+            errors.append(AddonError(f"not applied: {format_list(blocked, _MAX_BLOCKED_LISTED)}"))
+        # Redact now, because `wait` converts the error to a string, which truncates it.
+        first, *others = (self._addon.redactor.redact_text(error.message) for error in errors)
+        return (PlanError if failed or skipped else ReadinessError)(
+            ". ".join([first, *(f"{text[0].upper()}{text[1:]}" for text in others)]),
+            addon=self._addon.name,
+            subject=str(failed[0]) if failed else "",
+            hint=next((error.hint for error in errors if error.hint), ""),
+            code=Code.APPLY_FAILED if failed else skipped.code if skipped else None,
+        )

@@ -1,169 +1,153 @@
-"""One walk along the object graph: each object is written as soon as what it comes after is applied, or ready, too.
+"""Apply each object as soon as its dependencies are applied or, where required, ready.
 
-What is late or failed holds back what needs it, and nothing else. What is as it should be already, and has to be ready
-for something that is due, is only waited for.
+An object that fails or times out blocks only its dependents. Unchanged dependencies are awaited but not written.
 """
 
 from __future__ import annotations
 
+import itertools
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 
-from ...addon.plan import PlanItem
-from ...addon.result import ObjectResult
-from ...common.dag import Graph, Node, NodeResult, Slots
+from ...addon.plan import ObjectReason, PlanItem
+from ...common.dag import Graph, Node, NodeResult, WorkerSlots, find_reachable
 from ...common.errors import AddonError
-from ...common.progress import Pace
-from ...common.text import listed
+from ...common.progress import ProgressThrottle
+from ...common.reasons import Code, Reason
+from ...common.text import format_list
 from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ...k8s.health.kstatus import Readiness
-from ...k8s.health.watcher import Lines, ReadinessWatch
-from ...k8s.manifest.graph import BY_USER, ObjectOrder, rank_of
+from ...k8s.health.watcher import ReadinessWatcher, WaitProgressReporter
+from ...k8s.manifest.graph import EdgeReason, ObjectGraph, get_apply_rank
 from ...k8s.manifest.objects import ObjectKey
 from ...k8s.manifest.status import JOB
-from ..plan.prerequisites import comes_after
-from ..run.context import Progress
+from ..plan.prerequisites import get_dependency_edges
+from ..run.context import ProgressCallback
 
-_CAUSES = 2
+_MAX_CAUSES = 2
 
 
 @dataclass(frozen=True, slots=True)
-class Walked:
-    """What did not work in a walk; empty when all of it did.
+class ApplyProblems:
+    """The objects that did not succeed.
 
-    ``failed`` were not written, or it is not known; ``unready`` are in the cluster, but not ready in time;
-    ``held_back`` were not written since they wait for one of these.
+    Attributes:
+        failed: The objects whose write failed or has an unknown outcome.
+        unready: The objects that exist but failed or did not become ready in time.
+        blocked: The objects that were not written because they depend on a failed or unready object.
     """
 
     failed: dict[ObjectKey, AddonError] = field(default_factory=dict)
     unready: dict[ObjectKey, Readiness] = field(default_factory=dict)
-    held_back: list[ObjectResult] = field(default_factory=list)
+    blocked: list[ObjectReason] = field(default_factory=list)
 
     @property
-    def any(self) -> bool:
-        return bool(self.failed or self.unready or self.held_back)
+    def has_problems(self) -> bool:
+        """True if any object did not succeed."""
+        return bool(self.failed or self.unready or self.blocked)
 
     @property
-    def only_unready(self) -> bool:
-        """All of it is in the cluster."""
-        return bool(self.unready) and not (self.failed or self.held_back)
+    def has_only_unready(self) -> bool:
+        """True if all objects were written, but some are not ready."""
+        return bool(self.unready) and not (self.failed or self.blocked)
 
 
 @dataclass
-class ObjectWalk:
-    """Walks over objects of one add-on.
+class ApplyScheduler:
+    """One pass over the object graph of an add-on.
 
-    :param standing: what the add-on has, or will have, in the cluster.
-    :param write: writes one object; returns its resourceVersion, empty when it is not known.
-    :param watch: follows what has to be ready, and Jobs, which may be gone when the walk is over.
-    :param seconds: for how long an object that has to be ready is waited for after it was applied; with 0 it counts as
-        ready at once.
+    Attributes:
+        managed_items: The objects that the add-on has in the cluster after the sync.
+        write: Writes an object and returns its resourceVersion, or an empty string if that is unknown.
+        watcher: Tracks the awaited objects, and also Jobs, which may be deleted before the pass ends.
+        ready_timeout: Seconds to wait for a dependency after it is applied. 0 disables the wait.
     """
 
-    order: ObjectOrder
-    standing: Mapping[ObjectKey, PlanItem]
+    order: ObjectGraph
+    managed_items: Mapping[ObjectKey, PlanItem]
     write: Callable[[PlanItem], str]
-    watch: ReadinessWatch
-    seconds: float
-    progress: Progress
+    watcher: ReadinessWatcher
+    ready_timeout: float
+    on_progress: ProgressCallback
     timeouts: Timeouts = DEFAULT_TIMEOUTS
+    _states: dict[ObjectKey, Readiness] = field(default_factory=dict, init=False)
 
-    def __post_init__(self) -> None:
-        self._seen: dict[ObjectKey, Readiness] = {}
-        self._awaited = 0
+    def run(self, items: list[PlanItem], slots: WorkerSlots, stop: threading.Event) -> ApplyProblems:
+        """Write the items. Items that have not started when `stop` is set are not reported as problems."""
+        pending = {item.key: item for item in items}
+        selected = self._add_awaited_dependencies(pending)
+        # An existing object that waits for its webhook's backend must not block that backend or its pods.
+        deferred = {key for key, item in selected.items() if item.live.uid and item.blockers.webhook in selected}
+        candidates = selected.keys() - deferred
+        edges = {key: get_dependency_edges(self.order, item, candidates) for key, item in selected.items()}
+        required = {edge.key for edge in itertools.chain(*edges.values()) if edge.requirement == "ready"}
+        awaited = required if self.ready_timeout else set()
+        graph: Graph[ObjectKey, None] = Graph()
+        for key, item in selected.items():
+            run = partial(self._run_item, item, write=key in pending, track=key in awaited)
+            check_ready = partial(self._check_ready, key, len(awaited)) if key in awaited else None
+            graph.add(Node(key, run, edges[key], get_apply_rank(key), check_ready))
+        counter, throttle = itertools.count(1), ProgressThrottle(self.timeouts.progress)
+
+        def report(_key: ObjectKey, _result: NodeResult[None]) -> None:
+            done = next(counter)
+            if throttle.try_acquire():
+                self.on_progress(f"processed {done} of {len(selected)} objects")
+
+        return _collect_problems(graph.run(slots, stop, report, self.timeouts.poll), pending)
 
     @cached_property
-    def _lines(self) -> Lines:
-        """Made at the first wait, whose seconds they count."""
-        return Lines(self.progress, self.timeouts)
+    def _reporter(self) -> WaitProgressReporter:
+        """The progress reporter. It is created on first use, because its timer starts when it is created."""
+        return WaitProgressReporter(self.on_progress, self.timeouts)
 
-    def run(self, items: list[PlanItem], slots: Slots, stop: threading.Event) -> Walked:
-        """Write these objects; what had not begun when ``stop`` was set is in no list."""
-        due = {item.key: item for item in items}
-        wanted = self._wanted(due)
-        # What waits for who answers its webhook is there already, so that this one, or its pods, need not wait for it.
-        there = {key for key, item in wanted.items() if item.uid and item.in_the_way in wanted}
-        edges = {key: comes_after(self.order, item, wanted.keys() - there) for key, item in wanted.items()}
-        needed = {edge.key for after in edges.values() for edge in after if edge.need == "ready"}
-        graph: Graph[ObjectKey, None] = Graph()
-        for key, item in wanted.items():
-            waits = bool(self.seconds) and key in needed
-            self._awaited += waits
-            graph.add(
-                Node(
-                    key=key,
-                    run=partial(self._carry_out, item, write=key in due, follow=waits),
-                    after=edges[key],
-                    rank=rank_of(key),
-                    wait=partial(self._is_ready, key) if waits else None,
-                )
-            )
-        return _walked(graph.run(slots, stop, self._far(len(wanted)), self.timeouts.poll), due)
+    def _add_awaited_dependencies(self, pending: Mapping[ObjectKey, PlanItem]) -> Mapping[ObjectKey, PlanItem]:
+        def list_awaited(key: ObjectKey) -> Iterator[ObjectKey]:
+            # An update does not wait for an unchanged backend, because the old object may be what breaks that backend.
+            is_update = key in pending and pending[key].live.uid
+            for edge in self.order.get_edges_within(key, self.managed_items):
+                if edge.requirement == "ready" and (edge.reason is EdgeReason.DEPENDS_ON or not is_update):
+                    yield edge.key
 
-    def _wanted(self, due: Mapping[ObjectKey, PlanItem]) -> dict[ObjectKey, PlanItem]:
-        """What is due, and what of the rest has to be waited for."""
-        wanted = dict(due)
-        open_keys = list(due) if self.seconds else []
-        while open_keys:
-            key = open_keys.pop()
-            for edge in self.order.edges[key]:
-                if edge.need != "ready" or edge.key in wanted or edge.key not in self.standing:
-                    continue
-                # What is in force already is not held up by who answers it: it may be what keeps that one down.
-                if edge.reason == BY_USER or key not in due or not due[key].uid:
-                    wanted[edge.key] = self.standing[edge.key]
-                    open_keys.append(edge.key)
-        return wanted
+        if not self.ready_timeout:
+            return pending
+        return {key: pending.get(key) or self.managed_items[key] for key in find_reachable(pending, list_awaited)}
 
-    def _carry_out(self, item: PlanItem, *, write: bool, follow: bool) -> None:
-        since = item.resource_version
-        if write:
-            since = self.write(item)
-        if follow or (write and item.key.group_kind == JOB):
-            self.watch.follow(item.key, item.version, since)
+    def _run_item(self, item: PlanItem, *, write: bool, track: bool) -> None:
+        resource_version = self.write(item) if write else item.live.resource_version
+        if track or (write and item.key.group_kind == JOB):
+            self.watcher.track(item.key, item.version, resource_version)
 
-    def _is_ready(self, key: ObjectKey, since: float) -> bool:
-        state = self._seen[key] = self.watch.state(key)
-        if state.state == "failed" or (state.state != "ready" and since >= self.seconds):
-            raise _NotReadyError(state)
-        self._lines.tell(self._seen, self._awaited)
-        return state.state == "ready"
-
-    def _far(self, total: int) -> Callable[[ObjectKey, NodeResult[None]], None]:
-        """Tells how far the walk is, every ``timeouts.progress`` seconds in which something ends."""
-        done, pace = 0, Pace(self.timeouts.progress)
-
-        def one_more(_key: ObjectKey, _result: NodeResult[None]) -> None:
-            nonlocal done
-            done += 1
-            if pace.is_due():
-                self.progress(f"went through {done} of {total} objects")
-
-        return one_more
+    def _check_ready(self, key: ObjectKey, total: int, elapsed: float) -> bool:
+        readiness = self._states[key] = self.watcher.get_readiness(key)
+        if readiness.state == "failed" or (readiness.state != "ready" and elapsed >= self.ready_timeout):
+            raise _NotReadyError(readiness)
+        self._reporter.report(self._states, total)
+        return readiness.state == "ready"
 
 
 class _NotReadyError(Exception):
-    """An object that others need ready is not, and is waited for no longer."""
+    """A dependency failed or did not become ready in time."""
 
     def __init__(self, readiness: Readiness) -> None:
-        super().__init__(readiness.reason)
+        super().__init__(readiness.message)
         self.readiness = readiness
 
 
-def _walked(results: Mapping[ObjectKey, NodeResult[None]], due: Mapping[ObjectKey, PlanItem]) -> Walked:
-    walked = Walked()
+def _collect_problems(results: Mapping[ObjectKey, NodeResult[None]], pending: Collection[ObjectKey]) -> ApplyProblems:
+    problems = ApplyProblems()
     for key, result in sorted(results.items()):
         match result:
-            case NodeResult(state="failed", error=_NotReadyError() as late):
-                walked.unready[key] = late.readiness
+            case NodeResult(state="failed", error=_NotReadyError() as not_ready):
+                problems.unready[key] = not_ready.readiness
             case NodeResult(state="failed", error=AddonError() as error):
-                walked.failed[key] = error
+                problems.failed[key] = error
             case NodeResult(state="failed", error=error):
-                # Its text may quote a secret.
-                walked.failed[key] = AddonError(f"failed unexpectedly ({type(error).__name__})")
-            case NodeResult(state="skipped", causes=causes) if key in due:
-                waits_for = listed([str(cause) for cause in causes], _CAUSES)
-                walked.held_back.append(ObjectResult(key, f"waits for {waits_for}"))
-    return walked
+                # The message of an unexpected exception could contain a secret.
+                problems.failed[key] = AddonError(f"unexpected {type(error).__name__}")
+            case NodeResult(state="skipped", root_causes=causes) if key in pending:
+                objects = format_list([str(cause) for cause in causes], _MAX_CAUSES)
+                problems.blocked.append(ObjectReason(key, Reason(Code.WAITING_FOR_OBJECT, objects=objects)))
+    return problems

@@ -1,4 +1,4 @@
-"""Writes one object as its plan item says: guarded by what the plan saw, and refused when it moved since then."""
+"""Write one object as planned, with preconditions that fail the write if the object changed after planning."""
 
 from __future__ import annotations
 
@@ -6,276 +6,252 @@ import threading
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
+from functools import partial
 
 from ...addon.plan import PlanItem
 from ...addon.result import AppliedObject
 from ...common.errors import ClusterError, PlanError
-from ...common.names import OWNER_LABEL
-from ...k8s.api.delete import delete_as_seen, wait_until_gone
-from ...k8s.api.discovery import path_of
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.delete import delete_if, wait_for_deletion
+from ...k8s.api.discovery import build_api_path
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.objects import Manifest, resource_version_of
-from ...k8s.manifest.status import held_by
-from ...k8s.redact.redactor import Mask
-from ...k8s.ssa.defaults import claim_leftovers
-from ...k8s.ssa.ownership import fingerprint
-from ..drift.fingerprints import definition_facts, facts_of
-from ..plan.takeover import put_in_order
-from ..prune.filters import cascade_of, obstacle
-from ..run.context import Progress, Session
+from ...k8s.manifest.annotations import get_owner_label
+from ...k8s.manifest.objects import Manifest, get_resource_version
+from ...k8s.manifest.status import format_deletion_blockers_suffix
+from ...k8s.ssa.defaults import take_field_ownership
+from ...k8s.ssa.ownership import compute_fingerprint
+from ..drift.fingerprints import build_applied_state
+from ..plan.takeover import migrate_field_ownership
+from ..prune.filters import DeletionCandidate, find_deletion_blocker, get_propagation_policy
+from ..run.context import ProgressCallback
 
-_GUARD_ATTEMPTS = 5
-_OF_NO_OBJECT = "1"
-_UNTOUCHED = "nothing was changed on it; run again"
+_MAX_ATTEMPTS = 5
+_UNCHANGED_HINT = "run the sync again. This run did not change the object"
+
+_CREATE_ONLY_VERSION = "1"
+"""The API server accepts any resourceVersion in an apply that creates an object, but not for an existing object."""
 
 _Step = tuple[Callable[[str], Manifest], Manifest | None]
-"""Writes to the object in the version that it gets; and what it applies, if it is an apply."""
+"""A write that takes the expected resourceVersion, with its manifest if the write is an apply."""
 
 
 @dataclass(frozen=True)
 class ObjectWriter:
-    """Writes objects of one add-on, as the acting account; may be used by many threads.
+    """A thread-safe writer for the objects of one add-on.
 
-    :param mask: what hides the add-on's secrets in the server's messages.
-    :param progress: gets a line from time to time while an old object is waited for.
-    :param stop: ends such a wait.
-    :param at_rest: others may work in this one's place during such a wait.
+    Attributes:
+        deletion_timeout: Seconds to wait for the old object to disappear before it is recreated.
+        stop: Ends the wait for the deletion when set.
+        release_slot: Lets another worker run during the wait for the deletion.
     """
 
-    session: Session
+    cluster: Cluster
     addon: str
-    mask: Mask
-    progress: Progress
+    hash_key: bytes
+    deletion_timeout: float
+    on_progress: ProgressCallback
     stop: threading.Event
-    at_rest: Callable[[], AbstractContextManager[None]] = nullcontext
+    release_slot: Callable[[], AbstractContextManager[None]] = nullcontext
 
-    def write(self, item: PlanItem, body: Manifest) -> AppliedObject | None:
-        """Carry out a plan item; ``None`` when there was nothing left to do and the object is not this add-on's.
+    def write(self, item: PlanItem, desired: Manifest) -> AppliedObject | None:
+        """Apply a plan item. Return None if another client has already created the `createNamespace` Namespace.
 
-        :param body: what is applied in the end.
-        :raises PlanError: the live object is not the one that was planned any more.
-        :raises ClusterError: the server refuses it, or can't be used.
+        Raises:
+            PlanError: The live object changed after planning, or the old object cannot be deleted.
+            ClusterError: A request failed.
         """
-        path = self.path(item)
-        try:
-            match item.action:
-                case "replace":
-                    live = self._replace(item, path, body)
-                case "create":
-                    self._wait_until_gone(item, path)
-                    live = self._create(item, path, body)
-                case _:
-                    live = self._update(item, path, body)
-        except ApiError as error:
-            error.message = self.mask.text(error.message)
-            raise error.about(addon=self.addon, subject=str(item.key)) from None
+        path = self._get_path(item)
+        match item.action:
+            case "replace":
+                live = self._replace(item, path, desired)
+            case "create":
+                self._wait_for_old_object(item, path)
+                live = self._create(item, path, desired)
+            case _:
+                live = self._update(item, path, desired)
         if live is None:
             return None
-        facts = facts_of(self.session.key, live, body, definition_facts(self.session, item.key))
-        return AppliedObject(item.key, item.version, item.action, facts)
+        state = build_applied_state(self.hash_key, live, desired, self.cluster.get_crd_revision(item.key.group_kind))
+        return AppliedObject(item.key, item.version, item.action, state)
 
-    def rehearse(self, item: PlanItem, body: Manifest) -> None:
-        """Dry-run what could not be dry-run when it was planned.
+    def dry_run(self, item: PlanItem, desired: Manifest) -> None:
+        """Dry-run a simulated item, unless the old object or its managedFields must change first.
 
-        What has an old object or its managed fields in its way was checked as far as it can be.
-
-        :raises ApiError: the server refuses it.
+        Raises:
+            ApiError: The API server rejects the object.
         """
-        path, client = self.path(item), self.session.acting
-        if item.action == "replace" or item.clears or any(one.api_version for one in item.repairs):
+        path, client, request = self._get_path(item), self.cluster.client, item.request
+        repairs_api_version = any(repair.api_version for repair in item.ownership.repairs)
+        if item.action == "replace" or request.cleared_fields or repairs_api_version:
             return
-        live = client.find(path) if item.action == "create" and item.uid else None
-        if live is None or live["metadata"]["uid"] != item.uid:
-            client.apply(path, item.first or body, dry_run=True, force=True)
+        live = client.get_or_none(path) if item.action == "create" and item.live.uid else None
+        if live is None or live["metadata"]["uid"] != item.live.uid:
+            client.apply(path, request.intermediate or desired, dry_run=True, force=True)
 
-    def path(self, item: PlanItem) -> str:
-        """Where the server has the object. :raises ClusterError: its kind is not served."""
-        resource = self.session.discovery.find(item.key.group, item.version, item.key.kind)
+    def _get_path(self, item: PlanItem) -> str:
+        # `Cluster.find_path` could return an API version that differs from the one in the manifest.
+        resource = self.cluster.discovery.find(item.key.group, item.version, item.key.kind)
         if resource is None:
-            raise ClusterError("its kind is not served", addon=self.addon, subject=str(item.key))
-        return path_of(resource, item.key.namespace, item.key.name)
+            raise ClusterError("the cluster does not serve this kind", subject=str(item.key))
+        return build_api_path(resource, item.key.namespace, item.key.name)
 
-    def _create(self, item: PlanItem, path: str, body: Manifest) -> Manifest | None:
-        """``None`` when a namespace that was only to exist does by now."""
-        client = self.session.acting
-        # Of an object that is missing the server takes any version; of one that is there it does not (observed).
-        guarded = {**body, "metadata": {**body["metadata"], "resourceVersion": _OF_NO_OBJECT}}
+    def _apply(self, path: str, manifest: Manifest, resource_version: str, **preconditions: str) -> Manifest:
+        metadata = {**manifest["metadata"], **preconditions, "resourceVersion": resource_version}
+        live: Manifest = self.cluster.client.apply(path, {**manifest, "metadata": metadata}, force=True).body
+        return live
+
+    def _is_modified(self, item: PlanItem, live: Manifest) -> bool:
+        return compute_fingerprint(self.hash_key, live) != item.live.fingerprint
+
+    def _create(self, item: PlanItem, path: str, desired: Manifest) -> Manifest | None:
         try:
-            created: Manifest = client.apply(path, guarded, force=True).body
+            return self._apply(path, desired, _CREATE_ONLY_VERSION)
         except ApiError as error:
-            if not error.precondition_failed:
+            if not error.is_precondition_failed:
                 raise
-        else:
-            return created
-        live = client.find(path)
-        if live is not None and (live["metadata"].get("labels") or {}).get(OWNER_LABEL) == self.addon:
-            return self._done(item, path, body, live, "somebody made it")
-        if item.generated and live is not None:
-            return None
-        raise _moved(item, "somebody made it")
+        if live := self.cluster.client.get_or_none(path):
+            if get_owner_label(live) == self.addon:
+                return self._require_applied(path, desired, live, "created")
+            if item.origin.auto_created:
+                return None
+        raise _build_conflict_error("created")
 
-    def _replace(self, item: PlanItem, path: str, body: Manifest) -> Manifest | None:
-        """Delete the very object that was planned, and make it anew when it is gone.
-
-        A run that is killed in between leaves an object that is missing or being deleted: the next one creates it.
-        """
+    def _replace(self, item: PlanItem, path: str, desired: Manifest) -> Manifest | None:
+        """Delete the object and create it again. If the run is killed after the deletion, the next run creates it."""
         self._delete(item, path)
-        self._wait_until_gone(item, path)
+        self._wait_for_old_object(item, path)
         try:
-            return self._create(item, path, body)
+            return self._create(item, path, desired)
         except ApiError as error:
-            error.hint = f"the old object is deleted, so that it is missing now. {error.hint}".strip()
+            error.hint = f"{error.hint or 'run the sync again'}. The old object was deleted and is now missing"
             raise
         except PlanError as error:
-            error.hint = "the old object is deleted, and nothing was changed on what is there now; run again"
+            error.hint = "run the sync again. This run deleted the old object and did not change the new one"
             raise
 
     def _delete(self, item: PlanItem, path: str) -> None:
-        cascade = item.cascade or cascade_of(item.key)
+        policy = item.propagation_policy or get_propagation_policy(item.key)
 
-        def is_as_planned(live: Manifest) -> bool:
+        def should_delete(live: Manifest) -> bool:
             if live["metadata"].get("deletionTimestamp"):
                 return False
-            if live["metadata"]["uid"] != item.uid:
-                raise _moved(item, "it was deleted and made again")
-            if fingerprint(self.session.key, live) != item.fingerprint:
-                raise _moved(item, "it was changed")
-            # What it owns shows nowhere in it: it may have become the owner of data since it was planned.
-            if kept := obstacle(self.session, item.key, live, cascade):
-                raise PlanError(f"is not replaced: {kept}", subject=str(item.key), hint=_UNTOUCHED)
+            if live["metadata"]["uid"] != item.live.uid:
+                raise _build_conflict_error("recreated")
+            if self._is_modified(item, live):
+                raise _build_conflict_error("modified")
+            # The fingerprint does not show whether the object has become the owner of a protected object.
+            if blocker := find_deletion_blocker(self.cluster, DeletionCandidate.from_live(item.key, live, policy)):
+                raise PlanError(f"cannot recreate the object: {blocker}", hint=_UNCHANGED_HINT)
             return True
 
         try:
-            delete_as_seen(self.session.acting, path, is_as_planned, cascade)
+            delete_if(self.cluster.client, path, should_delete, policy)
         except ApiError as error:
-            if error.precondition_failed:
-                raise _moved(item, "it changes all the time") from None
+            if error.is_precondition_failed:
+                raise _build_conflict_error("repeatedly modified") from None
             raise
 
-    def _wait_until_gone(self, item: PlanItem, path: str) -> None:
-        """Wait for the old object of an item that is made anew, if there is one."""
-        if not item.uid:
+    def _wait_for_old_object(self, item: PlanItem, path: str) -> None:
+        if not item.live.uid:
             return
-        wait = float(self.session.directory.definition(self.addon).definition.wait)
-        timeout = max(wait, self.session.timeouts.recreate_deletion)
-        with self.at_rest():
-            left = wait_until_gone(
-                self.session.acting,
+        with self.release_slot():
+            remaining = wait_for_deletion(
+                self.cluster.client,
                 path,
-                item.uid,
-                timeout,
-                lambda text: self.progress(f"{self.addon}: {item.key}: {text}"),
+                item.live.uid,
+                self.deletion_timeout,
+                lambda message: self.on_progress(f"{item.key}: {message}"),
                 self.stop,
-                self.session.timeouts,
+                self.cluster.timeouts,
             )
-        if left and self.stop.is_set():
+        if remaining and self.stop.is_set():
+            raise PlanError("the run stopped while the old object was being deleted", hint="sync again to recreate it")
+        if remaining:
+            blockers = format_deletion_blockers_suffix(remaining)
             raise PlanError(
-                "is being deleted, and this run ends before it is gone",
-                addon=self.addon,
-                subject=str(item.key),
-                hint="the next run makes it anew",
-            )
-        if left:
-            raise PlanError(
-                f"is being deleted and not gone after {timeout:.0f} s{held_by(left)}",
-                addon=self.addon,
-                subject=str(item.key),
-                hint="find out what should take its finalizers away; the next run waits again, and makes it anew",
+                f"the old object is still being deleted after {self.deletion_timeout:.0f}s{blockers}",
+                hint="check the controller that should remove the finalizers, then sync again to recreate the object",
             )
 
-    def _update(self, item: PlanItem, path: str, body: Manifest) -> Manifest:
-        """Apply onto the very object that was planned; writes to its status in between do not matter."""
-        steps = self._steps(item, path, body)
+    def _update(self, item: PlanItem, path: str, desired: Manifest) -> Manifest:
+        steps = self._build_steps(item, path, desired)
         total = len(steps)
         try:
-            return self._carry_out(steps, item, path)
+            return self._run_steps(item, path, steps)
         except PlanError as error:
             if len(steps) < total:
-                error.hint = "a part of the change was made before; run again"
+                error.hint = "run the sync again. This run applied only part of the change"
             raise
 
-    def _carry_out(self, steps: list[_Step], item: PlanItem, path: str) -> Manifest:
-        """:param steps: what is done is taken off it."""
-        version, expected = item.resource_version, item.fingerprint
-        for _attempt in range(_GUARD_ATTEMPTS * len(steps)):
+    def _run_steps(self, item: PlanItem, path: str, steps: list[_Step]) -> Manifest:
+        """Run the steps and remove each one that completes. Retry a step if only the object's status changed."""
+        resource_version, check_fingerprint = item.live.resource_version, bool(item.live.fingerprint)
+        for _attempt in range(_MAX_ATTEMPTS * len(steps)):
             write, manifest = steps[0]
             try:
-                written = write(version)
+                written = write(resource_version)
             except ApiError as error:
-                if not error.precondition_failed:
+                if not error.is_precondition_failed:
                     raise
-                live = self.session.acting.find(path)
-                if live is None:
-                    raise _moved(item, "it was deleted") from None
-                if live["metadata"]["uid"] != item.uid:
-                    raise _moved(item, "it was deleted and made again") from None
-                if not expected or fingerprint(self.session.key, live) == expected:
-                    version = resource_version_of(live)
+                live = self._get_planned_object(item, path)
+                if not (check_fingerprint and self._is_modified(item, live)):
+                    resource_version = get_resource_version(live)
                     continue
-                written = self._done(item, path, manifest, live, "it was changed")
+                written = self._require_applied(path, manifest, live, "modified")
             del steps[0]
             if not steps:
                 return written
-            # Controllers act on what we wrote at once; from here on the object is the one that was planned.
-            version, expected = resource_version_of(written), ""
-        raise _moved(item, "it changes all the time")
+            # Controllers react to our first write immediately, so later steps check only the UID.
+            resource_version, check_fingerprint = get_resource_version(written), False
+        raise _build_conflict_error("repeatedly modified")
 
-    def _done(self, item: PlanItem, path: str, body: Manifest | None, live: Manifest | None, what: str) -> Manifest:
-        """The live object, when a repeated request finds its own work done: then there is nothing left to apply.
+    def _build_steps(self, item: PlanItem, path: str, desired: Manifest) -> list[_Step]:
+        request, migrates = item.request, bool(item.ownership.migrated_managers or item.ownership.repairs)
 
-        :param body: what was applied, ``None`` for another kind of request.
-        :raises PlanError: an apply would change something, so it was somebody else's work.
-        """
-        for _attempt in range(_GUARD_ATTEMPTS):
-            if live is None or body is None:
-                break
-            would_be: Manifest = self.session.acting.apply(path, body, dry_run=True, force=True).body
-            # The reply tells the version that it was made from: a controller may have written its status in between.
-            if resource_version_of(would_be) == resource_version_of(live):
-                if would_be == live:
-                    return live
-                break
-            live = self.session.acting.find(path)
-        raise _moved(item, what)
-
-    def _steps(self, item: PlanItem, path: str, body: Manifest) -> list[_Step]:
-        """What is written, one after the other, each to the object in the version that the one before left.
-
-        With each comes what it applies, if it is an apply.
-        """
-        client = self.session.acting
-
-        reorders = bool(item.absorbs or item.repairs)
-
-        def planned(version: str, *, changed_by_us: bool = False) -> Manifest:
-            live = client.find(path)
-            if live is None or live["metadata"]["uid"] != item.uid:
-                raise _moved(item, "it was deleted")
-            moved = resource_version_of(live) != version and not changed_by_us
-            if moved and fingerprint(self.session.key, live) != item.fingerprint:
-                raise _moved(item, "it was changed")
+        def get_unmodified(resource_version: str) -> Manifest:
+            live = self._get_planned_object(item, path)
+            if get_resource_version(live) != resource_version and self._is_modified(item, live):
+                raise _build_conflict_error("modified")
             return live
 
-        def ordered(version: str) -> Manifest:
-            return put_in_order(self.session, path, planned(version), body, item)
+        def migrate(resource_version: str) -> Manifest:
+            return migrate_field_ownership(self.cluster, path, get_unmodified(resource_version), desired, item)
 
-        def cleared(version: str) -> Manifest:
-            live = planned(version, changed_by_us=reorders)
-            return claim_leftovers(client, path, live, body["apiVersion"], item.clears)
+        def take_defaults(resource_version: str) -> Manifest:
+            # A migration has already changed the fingerprint.
+            live = self._get_planned_object(item, path) if migrates else get_unmodified(resource_version)
+            fields = list(request.cleared_fields)
+            return take_field_ownership(self.cluster.client, path, live, desired["apiVersion"], fields)
 
-        def applied(manifest: Manifest) -> Callable[[str], Manifest]:
-            def write(version: str) -> Manifest:
-                guard = {"uid": item.uid, "resourceVersion": version}
-                guarded = {**manifest, "metadata": {**manifest["metadata"], **guard}}
-                reply: Manifest = client.apply(path, guarded, force=True).body
-                return reply
+        steps: list[_Step] = [(migrate, None)] if migrates else []
+        if request.cleared_fields:
+            steps.append((take_defaults, None))
+        manifests = filter(None, (request.intermediate, desired))
+        return steps + [(partial(self._apply, path, manifest, uid=item.live.uid), manifest) for manifest in manifests]
 
-            return write
+    def _get_planned_object(self, item: PlanItem, path: str) -> Manifest:
+        live = self.cluster.client.get_or_none(path)
+        if live is None or live["metadata"]["uid"] != item.live.uid:
+            raise _build_conflict_error("recreated" if live else "deleted")
+        return live
 
-        bodies = [manifest for manifest in (item.first, body) if manifest is not None]
-        before = [*([ordered] if reorders else []), *([cleared] if item.clears else [])]
-        return [*((write, None) for write in before), *((applied(manifest), manifest) for manifest in bodies)]
+    def _require_applied(self, path: str, manifest: Manifest | None, live: Manifest | None, change: str) -> Manifest:
+        """Return the live object if applying the manifest would change nothing, or else raise a conflict error.
+
+        A request that is retried after a lost response conflicts with its own first attempt.
+        """
+        for _attempt in range(_MAX_ATTEMPTS):
+            if live is None or manifest is None:
+                break
+            predicted: Manifest = self.cluster.client.apply(path, manifest, dry_run=True, force=True).body
+            # The versions differ if a controller wrote the status between the two requests.
+            if get_resource_version(predicted) == get_resource_version(live):
+                if predicted == live:
+                    return live
+                break
+            live = self.cluster.client.get_or_none(path)
+        raise _build_conflict_error(change)
 
 
-def _moved(item: PlanItem, what: str) -> PlanError:
-    return PlanError(f"{what} since the plan was made", subject=str(item.key), hint=_UNTOUCHED)
+def _build_conflict_error(change: str) -> PlanError:
+    return PlanError(f"another client {change} the object after planning", hint=_UNCHANGED_HINT)

@@ -1,1 +1,1 @@
-"""Record what was applied, so that later runs can detect drift."""
+"""Detect drift from the data that a sync saves in the inventory."""

@@ -1,7 +1,7 @@
-"""What else decides how an object comes out of an apply: the server's version and everything that mutates objects.
+"""Detect changes to mutating admission webhooks and policies, and to the Kubernetes version.
 
-A mutator that is installed, changed or removed moves nothing on the objects that it would change at their next write,
-so "provably unchanged" holds only while this hash is the same.
+Such a change does not modify existing objects, but it can change the result of the next apply. The inventory
+therefore proves an object unchanged only while the hash of the mutators and the server version stays the same.
 """
 
 from __future__ import annotations
@@ -11,40 +11,38 @@ from typing import Any
 
 from ...common.codec import keyed_hash
 from ...k8s.api.client import Client
-from ...k8s.api.discovery import Discovery, Resource, path_of
+from ...k8s.api.discovery import ApiResource, Discovery, build_api_path
 from ...k8s.api.errors import ApiError
 
 MUTATOR_KINDS = ("MutatingWebhookConfiguration", "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding")
 _GROUP = "admissionregistration.k8s.io"
 
 
-def read_world(client: Client, discovery: Discovery, key: bytes) -> str | None:
-    """A keyed hash that changes when a mutator or the server's version does; None when that can't be known.
+def compute_mutators_hash(client: Client, discovery: Discovery, hash_key: bytes) -> str | None:
+    """Return a keyed hash of all mutators and the server version, or None if the mutators cannot be listed.
 
-    Per mutator it takes the uid and the generation, or the resourceVersion where there is none. A kind that this
-    server does not serve (policies before 1.32) has no objects.
-
-    :raises UnreachableError, CredentialError, ClusterError: as ``Client.request``.
+    Kinds that the cluster does not serve, such as mutating policies before Kubernetes 1.32, are skipped.
     """
-    if discovery.group_is_stale(_GROUP):
+    if discovery.is_group_stale(_GROUP):
         return None
-    resources = [found for kind in MUTATOR_KINDS if (found := discovery.preferred(_GROUP, kind))]
+    resources = [resource for kind in MUTATOR_KINDS if (resource := discovery.find_preferred(_GROUP, kind))]
 
-    def read(resource: Resource) -> list[Any] | None:
+    def list_revisions(resource: ApiResource) -> list[Any] | None:
         try:
-            items, _version = client.list_all(path_of(resource), metadata_only=True)
+            items, _version = client.list_all(build_api_path(resource), metadata_only=True)
         except ApiError:
             return None
-        return [resource.kind, sorted(map(_state, items))]
+        return [resource.kind, sorted(map(_get_revision, items))]
 
     with ThreadPoolExecutor(max_workers=len(MUTATOR_KINDS)) as pool:
-        states = list(pool.map(read, resources))
-    if None in states:
+        revisions = list(pool.map(list_revisions, resources))
+    if None in revisions:
         return None
-    return keyed_hash(key, [discovery.server_version, *states])
+    return keyed_hash(hash_key, [discovery.server_version, *revisions])
 
 
-def _state(item: dict[str, Any]) -> list[str]:
+def _get_revision(item: dict[str, Any]) -> list[str]:
     metadata = item["metadata"]
-    moved = metadata.get("generation")
-    return [metadata["uid"], str(moved) if moved is not None else f"resourceVersion {metadata['resourceVersion']}"]
+    generation = metadata.get("generation")
+    revision = f"resourceVersion {metadata['resourceVersion']}" if generation is None else str(generation)
+    return [metadata["uid"], revision]

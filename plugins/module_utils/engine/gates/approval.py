@@ -1,7 +1,7 @@
-"""Whether somebody agreed to a plan: by the review that the run expects, and by a sync request on the record.
+"""Check a plan against the reviewed plan of the run and against the sync request of a `manualSync` add-on.
 
-Both name a digest. It fits the plan that has it, and a later one that does nothing more: one made anew under the lock,
-and the rest of a sync that began with that digest and did not end.
+A review and a sync request each contain a plan digest. The digest approves the plan that it was computed from, and
+any later plan that makes no additional changes.
 """
 
 from __future__ import annotations
@@ -10,112 +10,103 @@ from dataclasses import dataclass, replace
 
 from ...addon.operation import Approval
 from ...addon.plan import Plan
-from ...addon.reviewed_plan import Expectation, moved
-from ...common.errors import PlanError
-from ...common.text import listed
-from ..plan.digest import digest_of_drop
-from ..run.context import Session
-from ..run.workspace import RunDirectory, RunInfo
-from .effects import approval_of, beyond
+from ...addon.resource import AddonResource
+from ...addon.result import AddonResult
+from ...addon.reviewed_plan import ExpectedPlan, list_changes_since_review
+from ...common.codec import keyed_hash
+from ...common.reasons import Code, Reason
+from ...common.text import format_list
+from .effects import build_approval, list_unapproved_changes
 
-_NAMED = 5
-_REVIEW_AGAIN = "Nothing was done: review it again"
+_MAX_LISTED = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Consent:
-    """Why a plan is not the reviewed one, and why it waits for a sync request; each is empty where that is not so."""
+class ApprovalResult:
+    """The approval that covers a plan, and the reason if the plan may not be applied."""
 
-    unreviewed: str
-    unrequested: str
-
-
-def expect(directory: RunDirectory, info: RunInfo, expectation: Expectation) -> None:
-    """Bind a run to a review. :raises PlanError: in a preview whose digests mean nothing."""
-    if not info.comparable:
-        raise PlanError(
-            "this preview does not have the cluster's key, so it can't be compared with the review",
-            hint="run it after the bootstrap, with the rights of a previewer",
-        )
-    absent = expectation.addons.keys() - {"", *info.order, *info.removed, *info.protected}
-    if absent and not info.options.only:
-        info.warnings.append(f"reviewed, but no add-on of this run: {listed(sorted(absent), _NAMED)}")
-    directory.save_expectation(expectation)
+    approval: Approval | None = None
+    reason: Reason | None = None
 
 
-def seek_consent(session: Session, plan: Plan, *, manual: bool) -> Consent:
-    """Judge a plan, and note in it the approval and the request that it is carried out under."""
-    plan.sync_request = _request_at_work(session, plan.name) or session.record(plan.name).sync_request
-    plan.approval = None
-    unreviewed = _unreviewed(session, plan)
-    return Consent(unreviewed, _unrequested(session, plan) if manual and plan.acts else "")
+@dataclass(frozen=True, slots=True)
+class ApprovalCheck:
+    """The approval checks for one plan. `result` is the progress of the add-on in this run."""
+
+    plan: Plan
+    resource: AddonResource
+    result: AddonResult
+    hash_key: bytes
+
+    @property
+    def sync_request(self) -> int:
+        """The sync request that this run completes. A request made after the first write waits for the next run."""
+        return self._active_request or self.resource.sync_request
+
+    def check_review(self, reviewed: ExpectedPlan | None) -> ApprovalResult:
+        """Check the plan against `addon_expect_plan` or `addon_expect_digest`, if one was given."""
+        plan = self.plan
+        expected = reviewed.find_addon(plan.name) if reviewed else None
+        if reviewed is None or not (plan.has_actions or (expected and expected.pending)):
+            return ApprovalResult()
+        if expected is None:
+            return ApprovalResult(reason=Reason(Code.NOT_REVIEWED, changes=self._describe_unapproved(Approval())))
+        if approval := self._find_approval(expected.digest):
+            changes = self._describe_unapproved(approval)
+            return ApprovalResult(approval, Reason(Code.REVIEW_EXCEEDED, changes=changes) if changes else None)
+        changes = format_list(list_changes_since_review(expected, plan), _MAX_LISTED)
+        if not changes:
+            changes = f"its digest is {plan.digest}, not {expected.digest}"
+            changes += f", and it would {self._describe_unapproved(Approval())}" if plan.has_actions else ""
+        return ApprovalResult(reason=Reason(Code.PLAN_CHANGED, changes=changes))
+
+    def check_sync_request(self, reviewed: Approval | None) -> ApprovalResult:
+        """Check that a sync request approves the plan. `reviewed` is the approval from `check_review`."""
+        plan, resource = self.plan, self.resource
+        command = {"addon": plan.name, "digest": plan.digest}
+        if not resource.sync_requested:
+            return ApprovalResult(reviewed, Reason(Code.APPROVAL_REQUIRED, **command))
+        # A request without a digest approves only the next plan, not every plan after a failed sync.
+        started = resource.status.approval
+        digest = "" if self._active_request else resource.approved_digest
+        digest = digest or (started.digest if started.request == self.sync_request else "")
+        approval = self._find_approval(digest) if digest else reviewed or build_approval(self.hash_key, plan)
+        if approval is None:
+            return ApprovalResult(reviewed, Reason(Code.APPROVAL_OUTDATED, approved=digest, **command))
+        if changes := self._describe_unapproved(approval):
+            return ApprovalResult(reviewed, Reason(Code.APPROVAL_EXCEEDED, changes=changes, **command))
+        return ApprovalResult(replace(approval, request=self.sync_request))
+
+    @property
+    def _active_request(self) -> int:
+        return self.resource.status.approval.request if self.result.write_ahead_done else 0
+
+    def _find_approval(self, digest: str) -> Approval | None:
+        """Return the approval for a digest that identifies this plan, or an earlier plan that this plan continues."""
+        plan, status = self.plan, self.resource.status
+        if digest == plan.digest:
+            return build_approval(self.hash_key, plan)
+        is_finished = status.uninstall == "done" if plan.uninstall else not plan.has_actions
+        if digest == status.approval.digest and (status.approval.source == plan.bundle_digest or is_finished):
+            return status.approval
+        return plan.initial_approval if plan.initial_approval and plan.initial_approval.digest == digest else None
+
+    def _describe_unapproved(self, approval: Approval) -> str:
+        plan = self.plan
+        if self.result.hooks and plan.bundle_digest == approval.source:
+            # An approved hook may scale down a workload that the apply restores. Stopping now would cause an outage.
+            plan = replace(plan, items=plan.filter_by_action("prune", "replace"))
+        return format_list(list_unapproved_changes(self.hash_key, plan, approval), _MAX_LISTED)
 
 
-def unreviewed_drop(session: Session, name: str) -> str:
-    """Why the record of an add-on that left git may not be dropped by this run; empty when it may."""
-    if session.expectation is None:
-        return ""
-    expected = session.expectation.of(name)
-    if expected and expected.digest == digest_of_drop(session.key, session.record(name)):
-        return ""
-    return f"its definition left git, and the review does not cover that its record is dropped. {_REVIEW_AGAIN}"
+def compute_orphan_digest(hash_key: bytes, resource: AddonResource) -> str:
+    """Return the digest that approves deleting the Addon resource of a removed add-on, which has no plan."""
+    return keyed_hash(hash_key, ["orphan", resource.uid, sorted(key.to_json() for key in resource.inventory.entries)])
 
 
-def _unreviewed(session: Session, plan: Plan) -> str:
-    if session.expectation is None:
-        return ""
-    expected = session.expectation.of(plan.name)
-    if not plan.acts and not (expected and expected.pending):
-        return ""
-    if expected is None:
-        doing = _excess(session, plan, Approval())
-        return f"was not reviewed, and would {doing}. Review it, or leave it out with addon_only"
-    if approval := _approval(session, plan, expected.digest):
-        plan.approval = approval
-        more = _excess(session, plan, approval)
-        return f"would now {more}, which the review does not cover. Review it again" if more else ""
-    if objects := moved(expected, plan):
-        return f"moved since the review: {listed(objects, _NAMED)}. {_REVIEW_AGAIN}"
-    doing = f", and it would {_excess(session, plan, Approval())}" if plan.acts else ""
-    return f"moved since the review: its digest is {plan.digest}, not {expected.digest}{doing}. {_REVIEW_AGAIN}"
-
-
-def _unrequested(session: Session, plan: Plan) -> str:
-    record = session.record(plan.name)
-    ask = f"ansible-playbook rendimiento.addons.request_sync -e addon_expect_digest={plan.name}:{plan.digest}"
-    if not record.sync_requested:
-        return f"changes wait until spec.syncRequest is raised: {ask}"
-    # A request without a digest is for what its first sync finds, and not for whatever comes after that one failed.
-    resumed = record.approval.request == plan.sync_request
-    asked = "" if _request_at_work(session, plan.name) else record.approved_digest
-    digest = asked or (record.approval.digest if resumed else "")
-    approval = _approval(session, plan, digest) if digest else plan.approval or approval_of(session.key, plan)
-    if approval is None:
-        return f"moved since a sync was requested for digest {digest}. Review it again, then: {ask}"
-    if more := _excess(session, plan, approval):
-        return f"would now {more}, which the sync request does not cover. Review it again, then: {ask}"
-    plan.approval = replace(approval, request=plan.sync_request)
-    return ""
-
-
-def _request_at_work(session: Session, name: str) -> int:
-    """The request under which this run has begun to write, 0 for none: one that comes later is for the next sync."""
-    return session.record(name).approval.request if session.directory.outcome(name).inventory_ahead else 0
-
-
-def _approval(session: Session, plan: Plan, digest: str) -> Approval | None:
-    """What the plan with this digest allowed, if it is this plan or one that this one goes on from."""
-    if digest == plan.digest:
-        return approval_of(session.key, plan)
-    record = session.record(plan.name)
-    begun, at_its_end = record.approval, record.uninstall_stage == "done" if plan.uninstall else not plan.acts
-    if digest == begun.digest and (begun.source == plan.bundle_digest or at_its_end):
-        return begun
-    return plan.first if plan.first and plan.first.digest == digest else None
-
-
-def _excess(session: Session, plan: Plan, approval: Approval) -> str:
-    if session.directory.outcome(plan.name).hooks and plan.bundle_digest == approval.source:
-        # Approved hooks may delete a workload, or scale it down, for the apply to restore. To stop here is an outage.
-        plan = replace(plan, items=plan.with_action("prune", "replace"))
-    return listed(beyond(session.key, plan, approval), _NAMED)
+def check_orphan_review(hash_key: bytes, resource: AddonResource, reviewed: ExpectedPlan | None) -> Reason | None:
+    """Return a reason if the run has a reviewed plan that does not cover deleting this Addon resource."""
+    expected = reviewed.find_addon(resource.name) if reviewed else None
+    if reviewed is None or (expected and expected.digest == compute_orphan_digest(hash_key, resource)):
+        return None
+    return Reason(Code.REVIEW_EXCEEDED, changes="delete the Addon resource of the removed definition")

@@ -1,48 +1,52 @@
-"""Whether a plan does nothing that an approved one did not.
+"""Check that a plan does nothing beyond an approved plan.
 
-That is asked of a plan that is made anew under the lock, and of what a failed or killed sync left to do. Their digests
-are others than the approved one: part of the work is done, or a dependency has changed the cluster.
+A plan that is recomputed under the lock, or that continues an interrupted sync, has a different digest from the
+approved plan. An approval therefore also stores a keyed hash of each approved change.
 """
 
 from __future__ import annotations
 
 from ...addon.operation import Approval
 from ...addon.plan import Plan, PlanItem
-from ..plan.digest import intent_of, short_hash
+from ...common.codec import short_hash
 
 
-def approval_of(key: bytes, plan: Plan) -> Approval:
-    """What somebody allows who agrees to this plan."""
-    effects = {effect for _words, alike in _doings(key, plan) for effect in alike}
-    # A replacement that is interrupted after the deletion is finished by a creation.
-    effects |= {_creation(key, item) for item in plan.with_action("replace")}
+def build_approval(hash_key: bytes, plan: Plan) -> Approval:
+    """Return the approval that allows exactly the changes of this plan."""
+    effects = {effect for _description, hashes in _list_changes(hash_key, plan) for effect in hashes}
+    # A replacement that is interrupted after the deletion continues as a creation.
+    effects |= {_hash_creation(hash_key, item) for item in plan.filter_by_action("replace")}
     return Approval(plan.digest, plan.bundle_digest, sorted(effects))
 
 
-def beyond(key: bytes, plan: Plan, approval: Approval) -> list[str]:
-    """What the plan does and the approval does not allow, such as ``prune ConfigMap web/old``."""
+def list_unapproved_changes(hash_key: bytes, plan: Plan, approval: Approval) -> list[str]:
+    """Describe the changes that the approval does not allow, such as `prune ConfigMap web/old`."""
     allowed = set(approval.effects)
-    return [words for words, alike in _doings(key, plan) if allowed.isdisjoint(alike)]
+    return [description for description, hashes in _list_changes(hash_key, plan) if allowed.isdisjoint(hashes)]
 
 
-def _doings(key: bytes, plan: Plan) -> list[tuple[str, list[str]]]:
-    """All that a plan does: in words, and as hashes of which one is enough to know it again."""
-    changes = [(f"{item.action} {item.key}", _effects(key, item)) for item in plan.changes]
-    if plan.uninstall:
-        changes.insert(0, ("be uninstalled", [short_hash(key, "uninstall")]))
-    return changes + [(f"run {hook.event} hook {hook.key}", [hook.digest]) for hook in plan.hooks.due]
+def _list_changes(hash_key: bytes, plan: Plan) -> list[tuple[str, list[str]]]:
+    """List each change with its hashes. One matching hash is enough to recognize the change."""
+    return [
+        *([("uninstall", [short_hash(hash_key, "uninstall")])] if plan.uninstall else []),
+        *((f"{item.action} {item.key}", _hash_change(hash_key, item)) for item in plan.changes),
+        *((f"run {hook.origin.event} hook {hook.key}", [hook.digest]) for hook in plan.hooks.pending),
+    ]
 
 
-def _effects(key: bytes, item: PlanItem) -> list[str]:
+def _hash_change(hash_key: bytes, item: PlanItem) -> list[str]:
     if item.action == "create":
-        return [_creation(key, item)]
+        return [_hash_creation(hash_key, item)]
     if item.action == "prune":
-        return [short_hash(key, ["prune", item.key.to_json(), item.uid])]
-    sent = [*intent_of(item), item.inputs.get("source"), item.uid]
-    taken = sorted([one.field, one.manager] for one in item.takes_over)
-    # The same is sent to the same live object; or to one that moved elsewhere, so that the same comes of it.
-    return [short_hash(key, [*sent, item.fingerprint]), short_hash(key, [*sent, item.patch, taken])]
+        return [short_hash(hash_key, ["prune", item.key.to_json(), item.live.uid])]
+    request = [*item.intent, item.input_digests.get("source"), item.live.uid]
+    takeovers = sorted([takeover.field, takeover.manager] for takeover in item.ownership.takeovers)
+    # An approved change stays approved if either the live object or the resulting diff is unchanged.
+    return [
+        short_hash(hash_key, [*request, item.live.fingerprint]),
+        short_hash(hash_key, [*request, item.diff.patch, takeovers]),
+    ]
 
 
-def _creation(key: bytes, item: PlanItem) -> str:
-    return short_hash(key, ["create", item.key.to_json(), item.inputs.get("source")])
+def _hash_creation(hash_key: bytes, item: PlanItem) -> str:
+    return short_hash(hash_key, ["create", item.key.to_json(), item.input_digests.get("source")])

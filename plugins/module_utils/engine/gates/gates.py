@@ -1,169 +1,190 @@
-"""The gates: what holds a plan back although it could be carried out, decided by plan, record and review alone."""
+"""Gates: the checks that stop a plan before its first write. Gates read only their `GateInput`."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from ...addon.bundle import Bundle
-from ...addon.definition import Definition
-from ...addon.plan import Gate, Plan, PlanItem
-from ...addon.resource import Record
-from ...common.names import ADOPT_ANNOTATION
-from ...common.text import listed
-from ..run.context import Session
-from ..uninstall.preconditions import uninstall_obstacle
-from .approval import Consent, seek_consent
+from ...addon.definition import AddonDefinition
+from ...addon.plan import Gate, GateResult, Plan, PlanItem
+from ...addon.resource import AddonResource
+from ...addon.result import AddonResult
+from ...addon.reviewed_plan import ExpectedPlan
+from ...addon.status import Phase
+from ...common.reasons import Code, Reason
+from ...common.text import format_list
+from .approval import ApprovalCheck
+
+GATE_PHASES: dict[Gate, Phase] = {
+    "preflight": "Error",
+    "adoption": "Blocked",
+    "uninstall": "Blocked",
+    "review": "Error",
+    "manual-sync": "OutOfSync",
+}
+
+_MAX_LISTED = 3
 
 
-def judge(session: Session, made: Plan, bundle: Bundle) -> None:
-    """Set the gate that holds the plan back, the strictest first."""
-    made.rights.keep_needed({item.key: item.action for item in made.items})
-    definition = session.directory.definition(made.name).definition
-    consent = seek_consent(session, made, manual=definition.manual_sync and not made.uninstall)
-    case = _Case(made, bundle, definition, session.record(made.name), consent)
-    made.gate, made.gate_reason = "", ""
-    for gate, reason_of in _gates_of_uninstall(session) if made.uninstall else _GATES:
-        if reason := reason_of(case):
-            made.gate, made.gate_reason = gate, reason
-            return
+@dataclass(frozen=True, kw_only=True)
+class GateInput:
+    """The data for the gates of one add-on.
 
+    Attributes:
+        result: The progress of the add-on in this run.
+        reviewed: The reviewed plan of the run, if there is one.
+        unknown_delete_hooks: For an uninstall, the reason why the delete hooks are unknown.
+        dependents: For an uninstall, the add-ons that still depend on this add-on when the uninstall starts.
+    """
 
-@dataclass(frozen=True, slots=True)
-class _Case:
-    """What is judged."""
-
-    made: Plan
-    bundle: Bundle
-    definition: Definition
-    record: Record
-    consent: Consent
+    plan: Plan
+    definition: AddonDefinition
+    resource: AddonResource
+    result: AddonResult
+    hash_key: bytes
+    reviewed: ExpectedPlan | None = None
+    unknown_delete_hooks: str = ""
+    dependents: Sequence[str] = ()
 
     @property
-    def foreign(self) -> list[PlanItem]:
-        """What is to be taken over. What the source asks for by name needs no leave for the whole add-on."""
-        foreign = [item for item in self.made.items if item.foreign and not item.adoption_asked]
-        return [item for item in foreign if item.action != "unchanged" and (item.managed or item.left_out)]
+    def unowned(self) -> list[PlanItem]:
+        """The objects to adopt. An object with the adopt annotation does not need `adopt: true`."""
+        items = [item for item in self.plan.items if item.is_unowned and not item.origin.adoption_requested]
+        return [item for item in items if item.action != "unchanged" and (item.is_managed or item.is_skipped)]
 
     @property
-    def forgotten(self) -> list[PlanItem]:
-        """The label alone is no proof that the add-on made it: its record was lost, nothing says what was applied."""
-        owned = [item for item in self.made.items if item.owner == self.made.name and not item.adoption_asked]
-        return owned if self.record.fresh else []
+    def untracked(self) -> list[PlanItem]:
+        """The objects that have the add-on's label although the Addon resource has no inventory."""
+        items = self.plan.items if self.resource.is_new else []
+        return [item for item in items if item.live.owner == self.plan.name and not item.origin.adoption_requested]
 
 
-def _lacks_rights(case: _Case) -> str:
-    if not case.made.rights.missing:
-        return ""
-    others = [item for item in case.made.refusing if not item.forbidden]
-    besides = f". Besides, {others[0].key}: {others[0].reason}" if others else ""
-    return f"{case.made.rights.sentence()}{besides}"
-
-
-def _refused(case: _Case) -> str:
-    refusing = case.made.refusing
-    more = f" (and {len(refusing) - 1} more)" if len(refusing) > 1 else ""
-    return f"{refusing[0].key}: {refusing[0].reason}{more}" if refusing else ""
-
-
-def _takes_over(case: _Case) -> str:
-    if not case.foreign or case.definition.adopt:
-        return ""
-    return f"already in the cluster and not this add-on's: {_listed(case.foreign)}. Set adopt: true to take them over"
-
-
-def _takes_fields(case: _Case) -> str:
-    contested = [item for item in case.foreign if item.contested]
-    if not contested:
-        return ""
-    return (
-        f"taking over what runs would take fields from others: {_contested(contested)}. Leave those fields out of "
-        f'the source, or annotate the objects in the source with {ADOPT_ANNOTATION}: "true"'
-    )
-
-
-def _lost_its_record(case: _Case) -> str:
-    if not case.forgotten or case.definition.adopt:
-        return ""
-    left = [item for item in case.forgotten if item.action == "keep"]
-    not_in_source = f". Not in the source: {_listed(left)}" if left else ""
-    return (
-        f"labelled as this add-on's, but in no record, so its record was lost: {_listed(case.forgotten)}{not_in_source}"
-        f"{_more(case.made)}. Set adopt: true to take them over; nothing is pruned in that run"
-    )
-
-
-def _does_not_know_all(case: _Case) -> str:
-    if not (case.forgotten and case.made.unknown) or case.definition.allow_adopt_changes:
-        return ""
-    return (
-        f"its record was lost{_more(case.made)}. What is not found now is never pruned: have these listed by the "
-        "acting account, or set allowAdoptChanges: true to do without"
-    )
-
-
-def _changes_what_it_forgot(case: _Case) -> str:
-    overwritten = [item for item in case.forgotten if item.action in ("update", "replace")]
-    if not overwritten or case.definition.allow_adopt_changes:
-        return ""
-    return (
-        f"labelled as this add-on's, but in no record, and a sync would change it: {_listed(overwritten)}. "
-        "Correct the source until nothing changes, or set allowAdoptChanges: true"
-    )
-
-
-def _changes_what_it_takes_over(case: _Case) -> str:
-    if not case.foreign or case.definition.allow_adopt_changes:
-        return ""
-    changing = [item for item in case.foreign if item.action != "adopt"]
-    # An add-on taken over whole must be whole already: at the first sync an object to create is a change, too.
-    at_first = [] if case.record.applied_before else case.made.with_action("create")
-    if not changing and not at_first:
-        return ""
-    return (
-        f"taking over what runs would change {_listed(changing or at_first)}. "
-        "Correct the source until nothing changes, or set allowAdoptChanges: true"
-    )
-
-
-_GATES: tuple[tuple[Gate, Callable[[_Case], str]], ...] = (
-    ("refused", _lacks_rights),
-    ("refused", _refused),
-    ("adoption", _takes_over),
-    ("adoption", _takes_fields),
-    ("adoption", _lost_its_record),
-    ("adoption", _does_not_know_all),
-    ("adoption", _changes_what_it_forgot),
-    ("adoption", _changes_what_it_takes_over),
-    ("review", lambda case: case.consent.unreviewed),
-    ("manual-sync", lambda case: case.consent.unrequested),
-)
-"""What holds a plan back, with what says why, empty where it does not."""
-
-
-def _gates_of_uninstall(session: Session) -> tuple[tuple[Gate, Callable[[_Case], str]], ...]:
-    """It takes nothing over, and its mark is the request that ``manualSync`` waits for."""
-    return (
-        ("refused", _lacks_rights),
-        ("refused", _refused),
-        ("uninstall", lambda case: uninstall_obstacle(session, case.made, case.bundle)),
-        ("review", lambda case: case.consent.unreviewed),
-    )
-
-
-def _more(made: Plan) -> str:
-    """What may be the add-on's besides what was found, as the end of a sentence."""
-    if not made.unknown:
-        return ""
-    return f"; it is not known whether objects of these kinds are there: {listed(made.unknown, 3)}"
-
-
-def _contested(items: list[PlanItem]) -> str:
-    fields = [
-        f"{item.key} ({listed([f'{one.field} from {one.manager}' for one in item.contested], 3)})" for item in items
+def evaluate_gates(data: GateInput) -> GateResult:
+    """Return the first gate that stops the plan, and the approval under which the plan would be applied."""
+    plan = data.plan
+    check = ApprovalCheck(plan, data.resource, data.result, data.hash_key)
+    review = request = check.check_review(data.reviewed)
+    # An uninstall request counts as the approval that manualSync requires.
+    if data.definition.manual_sync and plan.has_actions and not plan.uninstall:
+        request = check.check_sync_request(review.approval)
+    reasons: list[tuple[Gate, Reason | None]] = [
+        *((gate, find(data)) for gate, find in (_UNINSTALL_CHECKS if plan.uninstall else _SYNC_CHECKS)),
+        ("review", review.reason),
+        ("manual-sync", request.reason),
     ]
-    return listed(fields, 3)
+    stopped: tuple[Gate, Reason | None] = next((pair for pair in reasons if pair[1]), ("", None))
+    return GateResult(*stopped, request.approval, check.sync_request)
 
 
-def _listed(items: list[PlanItem]) -> str:
-    return listed([str(item.key) for item in items], 3)
+# Preflight
+
+
+def _check_permissions(data: GateInput) -> Reason | None:
+    if not data.plan.missing_permissions.missing:
+        return None
+    others = [item for item in data.plan.blocking_items if not item.blockers.forbidden_action]
+    also = f". Also, {others[0].key}: {others[0].message}" if others else ""
+    return Reason(Code.MISSING_PERMISSIONS, detail=f"{data.plan.missing_permissions.format_message()}{also}")
+
+
+def _check_objects(data: GateInput) -> Reason | None:
+    if not (items := data.plan.blocking_items):
+        return None
+    more = f" (and {len(items) - 1} more)" if len(items) > 1 else ""
+    return Reason(Code.PREFLIGHT_FAILED, object=items[0].key, detail=f"{items[0].message}{more}")
+
+
+# Adoption
+
+
+def _check_adopt_enabled(data: GateInput) -> Reason | None:
+    if data.definition.adopt or not (items := data.unowned):
+        return None
+    return Reason(Code.ADOPTION_REQUIRED, objects=_format_keys(items))
+
+
+def _check_contested_fields(data: GateInput) -> Reason | None:
+    conflicts = [
+        f"{item.key} ({format_list([f'{taken.field} from {taken.manager}' for taken in fields], _MAX_LISTED)})"
+        for item in data.unowned
+        if (fields := item.ownership.contested_fields)
+    ]
+    return Reason(Code.ADOPTION_CONFLICT, fields=format_list(conflicts, _MAX_LISTED)) if conflicts else None
+
+
+def _check_lost_resource(data: GateInput) -> Reason | None:
+    if data.definition.adopt or not (items := data.untracked):
+        return None
+    stale = [item for item in items if item.action == "keep"]
+    details = f". No longer in the source: {_format_keys(stale)}" if stale else ""
+    if data.plan.unlisted_kinds:
+        details += f". Cannot search these kinds: {format_list(list(data.plan.unlisted_kinds), _MAX_LISTED)}"
+    return Reason(Code.ADDON_RESOURCE_LOST, objects=_format_keys(items), details=details)
+
+
+def _check_recovered_inventory(data: GateInput) -> Reason | None:
+    if data.definition.allow_adopt_changes or not (data.plan.unlisted_kinds and data.untracked):
+        return None
+    return Reason(Code.INVENTORY_INCOMPLETE, kinds=format_list(list(data.plan.unlisted_kinds), _MAX_LISTED))
+
+
+def _check_adoption_changes_nothing(data: GateInput) -> Reason | None:
+    if data.definition.allow_adopt_changes:
+        return None
+    unowned = data.unowned
+    changed = [item for item in data.untracked if item.action in ("update", "replace")]
+    changed = changed or [item for item in unowned if item.action != "adopt"]
+    if unowned and not changed and not data.resource.was_applied:
+        # In the first sync of an adopted add-on, creating an object is a change too.
+        changed = data.plan.filter_by_action("create")
+    return Reason(Code.ADOPTION_WOULD_CHANGE, objects=_format_keys(changed)) if changed else None
+
+
+# Uninstall. A partial uninstall is not allowed, because a later run could not finish it without the Addon resource.
+
+
+def _check_still_requested(data: GateInput) -> Reason | None:
+    withdrawn = data.definition.suspend or data.resource.paused or not data.resource.uninstall_request
+    return Reason(Code.UNINSTALL_CANCELED) if data.result.locked and withdrawn else None
+
+
+def _check_dependents(data: GateInput) -> Reason | None:
+    return Reason(Code.HAS_DEPENDENTS, addons=format_list(list(data.dependents), 5)) if data.dependents else None
+
+
+def _check_delete_hooks(data: GateInput) -> Reason | None:
+    detail = data.unknown_delete_hooks
+    return Reason(Code.DELETE_HOOKS_UNKNOWN, addon=data.plan.name, detail=detail) if detail else None
+
+
+def _check_kept_objects(data: GateInput) -> Reason | None:
+    for item in data.plan.filter_by_action("keep"):
+        # A kept object has a propagation policy only if it is kept because of another add-on. An add-on that takes
+        # over the object is synced before the uninstall acquires the lock.
+        is_claimed = item.propagation_policy and (data.result.locked or item.code is not Code.MOVED_TO_ADDON)
+        if is_claimed or item.verdict == "unknown":
+            return Reason(Code.UNINSTALL_BLOCKED, object=item.key, detail=item.message)
+    return None
+
+
+def _format_keys(items: Sequence[PlanItem]) -> str:
+    return format_list([str(item.key) for item in items], _MAX_LISTED)
+
+
+_Checks = tuple[tuple[Gate, Callable[[GateInput], Reason | None]], ...]
+_PREFLIGHT_CHECKS: _Checks = (("preflight", _check_permissions), ("preflight", _check_objects))
+_SYNC_CHECKS: _Checks = (
+    *_PREFLIGHT_CHECKS,
+    ("adoption", _check_adopt_enabled),
+    ("adoption", _check_contested_fields),
+    ("adoption", _check_lost_resource),
+    ("adoption", _check_recovered_inventory),
+    ("adoption", _check_adoption_changes_nothing),
+)
+_UNINSTALL_CHECKS: _Checks = (
+    *_PREFLIGHT_CHECKS,
+    ("uninstall", _check_still_requested),
+    ("uninstall", _check_dependents),
+    ("uninstall", _check_delete_hooks),
+    ("uninstall", _check_kept_objects),
+)

@@ -1,197 +1,181 @@
-"""The objects of hooks in the cluster: making room for one, creating it, finding it again, deleting it."""
+"""Create, find and delete the objects of hooks."""
 
 from __future__ import annotations
 
 import time
+from collections.abc import Collection
 from dataclasses import dataclass
 
 from ...addon.bundle import BundleObject
-from ...addon.helm_hooks import Event
-from ...addon.operation import EVENTS, Attempt
+from ...addon.definition import AddonDefinition
+from ...addon.helm_hooks import HookEvent
+from ...addon.operation import HOOK_EVENTS_BY_OPERATION, HookAttempt
 from ...common.errors import HookError
 from ...common.names import FIELD_MANAGER, HOOK_ATTEMPT_ANNOTATION, HOOK_LABEL
-from ...common.progress import Pace
-from ...common.timeouts import poll_until
 from ...k8s.api.client import MERGE_PATCH
-from ...k8s.api.delete import delete_as_seen, wait_until_gone
-from ...k8s.api.discovery import Resource, path_of
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.delete import delete_if, wait_for_deletion
+from ...k8s.api.discovery import ApiResource, build_api_path
 from ...k8s.api.errors import ApiError
-from ...k8s.api.lease import Renewal
-from ...k8s.manifest.annotations import may_take_volumes, volume_reason
-from ...k8s.manifest.crds import describe_kind, kinds_brought
-from ...k8s.manifest.objects import Manifest, ObjectKey, key_of
-from ...k8s.manifest.status import TIME_TO_LIVE, end_of, held_by, time_to_live
-from ..prune.cascade import TakenAlong, may_take_along
-from ..prune.filters import cascade_of
-from ..render.generated import settled
-from ..run.context import Progress, Session
-from .existing import Treatment, is_kept, treatment_of
+from ...k8s.api.lease import LeaseRenewer
+from ...k8s.manifest.crds import format_gvk, list_provided_kinds
+from ...k8s.manifest.objects import Manifest, ObjectKey, get_object_key, join_api_version
+from ...k8s.manifest.status import JOB_TTL_FIELD, format_deletion_blockers_suffix, get_job_ttl, get_terminal_phase
+from ..prune.cascade import CascadeChecker, may_own_protected_objects
+from ..prune.filters import DeletionCandidate, get_propagation_policy, keep_stateful_set_with_pvcs
+from ..render.generated import preserve_generated_values
+from ..run.context import ProgressCallback
+from .existing import ExistingHookAction, get_existing_hook_action, has_keep_annotation
 
-CREATE = {"fieldManager": FIELD_MANAGER, "fieldValidation": "Strict"}
+CREATE_QUERY = {"fieldManager": FIELD_MANAGER, "fieldValidation": "Strict"}
 
-_KEPT_SECONDS = 7 * 24 * 3600
-"""The least time to live that a Job is created with. It gets its own when its end is recorded: gone before that, nobody
-could tell whether it has run, or why it failed. A finalizer would block its namespace after a killed run."""
+_MIN_INITIAL_TTL = 7 * 24 * 3600
+"""A Job's minimum TTL until its outcome is saved. Unlike a finalizer, a TTL cannot block namespace deletion."""
 
 
 @dataclass
-class HookObjects:
-    """Acts as the acting account. All methods raise ``ClusterError`` and ``LockError``.
+class HookClient:
+    """A client for the hooks of one add-on. All methods can raise `ClusterError`, `HookError` and `LockError`.
 
-    :param seconds: that an object has to go.
+    Attributes:
+        known_addons: The add-ons that have an Addon resource.
     """
 
-    session: Session
-    addon: str
-    seconds: float
-    renewal: Renewal
-    progress: Progress
+    cluster: Cluster
+    definition: AddonDefinition
+    known_addons: Collection[str]
+    renewer: LeaseRenewer
+    on_progress: ProgressCallback
 
-    def resource(self, hook: BundleObject) -> Resource:
-        """:raises HookError: when its kind is not served; the hook before it may just have brought it."""
-        return self._served(hook.key.group, hook.version, hook.key.kind)
+    def get_resource(self, hook: BundleObject) -> ApiResource:
+        """Return the hook's API resource. Wait until it is served, because an earlier hook may install its CRD."""
+        return self._require_served(hook.key.group, hook.version, hook.key.kind)
 
-    def make_room(self, hook: BundleObject, event: Event) -> Treatment:
-        """Delete what has the hook's name where that is its treatment, and wait until it is gone.
-
-        :raises HookError: when that object may not go, or does not.
-        """
-        path = self._path(hook, hook.key)
-        live = self.session.acting.find(path)
+    def resolve_existing(self, hook: BundleObject, event: HookEvent) -> ExistingHookAction:
+        """Choose the action for a live object with the hook's name. For `replace`, also delete the live object."""
+        path = self._get_path(hook, hook.key)
+        live = self.cluster.client.get_or_none(path)
         if live is None:
             return "replace"
-        treatment = treatment_of(live, hook.manifest, self.addon, self.session.records)
-        if treatment != "replace":
-            return treatment
-        going = live["metadata"].get("deletionTimestamp")
-        if not going and (self._may_be_in_use(hook, event, live) or self._holds_data(hook.key, live)):
+        action = get_existing_hook_action(live, hook.manifest, self.definition.name, self.known_addons)
+        if action != "replace":
+            return action
+        is_terminating = live["metadata"].get("deletionTimestamp")
+        if not is_terminating and (self._may_be_in_use(hook, event, live) or self._owns_data(hook.key, live)):
             return "update"
         self._delete(path, hook.key, live)
         return "replace"
 
-    def write(self, hook: BundleObject, attempt: Attempt, treatment: Treatment) -> Manifest:
-        """Create the hook, or apply it onto an object that stays and keeps what was made up. Returns the live one."""
-        path, manifest = self._path(hook, hook.key), hook.manifest
-        if treatment == "update" and hook.second and (staying := self.session.acting.find(path)):
-            manifest, _kept = settled(manifest, hook.second, staying)
-        metadata = manifest["metadata"]
-        annotations = {**metadata["annotations"], HOOK_ATTEMPT_ANNOTATION: attempt.token}
-        body = {**manifest, "metadata": {**metadata, "annotations": annotations}}
-        if (own := time_to_live(body)) is not None:
-            body["spec"] = {**body["spec"], TIME_TO_LIVE: max(own, _KEPT_SECONDS)}
+    def create_or_apply(self, hook: BundleObject, attempt: HookAttempt, action: ExistingHookAction) -> Manifest:
+        """Create the hook, or update the existing object and keep its generated values. Return the live object."""
+        client, path, manifest = self.cluster.client, self._get_path(hook, hook.key), hook.manifest
+        if action == "update" and hook.second_render and (existing := client.get_or_none(path)):
+            manifest, _preserved = preserve_generated_values(manifest, hook.second_render, existing)
+        annotations = {**manifest["metadata"]["annotations"], HOOK_ATTEMPT_ANNOTATION: attempt.token}
+        desired = {**manifest, "metadata": {**manifest["metadata"], "annotations": annotations}}
+        if (ttl := get_job_ttl(desired)) is not None:
+            desired["spec"] = {**desired["spec"], JOB_TTL_FIELD: max(ttl, _MIN_INITIAL_TTL)}
         live: Manifest
-        if treatment == "update":
-            live = self.session.acting.apply(path, body, force=True).body
+        if action == "update":
+            live = client.apply(path, desired, force=True).body
         else:
-            live = self._create(path.rpartition("/")[0], body, attempt)
-        for group, version, kind, _namespaced in kinds_brought([body]):
-            self._served(group, version, kind)
+            live = self._create(path.rpartition("/")[0], desired, attempt)
+        for group, version, kind, _namespaced in list_provided_kinds([desired]):
+            self._require_served(group, version, kind)
         return live
 
-    def find(self, hook: BundleObject, attempt: Attempt) -> Manifest | None:
-        """The object of this very attempt."""
-        live = self.session.acting.find(self._path(hook, attempt.key))
-        return live if live and _is_of(live, attempt) else None
+    def find(self, hook: BundleObject, attempt: HookAttempt) -> Manifest | None:
+        """Return the live object if this attempt created it."""
+        live = self.cluster.client.get_or_none(self._get_path(hook, attempt.key))
+        return live if live and _belongs_to(live, attempt) else None
 
-    def delete(self, hook: BundleObject, attempt: Attempt) -> None:
-        """Unless it is to be kept, or data would go with it. :raises HookError: when it does not go."""
+    def delete(self, hook: BundleObject, attempt: HookAttempt) -> None:
+        """Delete the attempt's object, unless it has the keep annotation or owns a protected object."""
         live = self.find(hook, attempt)
-        if live and not is_kept(live) and not self._holds_data(attempt.key, live):
-            self._delete(self._path(hook, attempt.key), attempt.key, live)
+        if live and not has_keep_annotation(live) and not self._owns_data(attempt.key, live):
+            self._delete(self._get_path(hook, attempt.key), attempt.key, live)
 
-    def let_expire(self, hook: BundleObject, attempt: Attempt) -> None:
-        """Give a Job that has ended the time to live of its source."""
-        own = time_to_live(hook.manifest)
-        live = self.find(hook, attempt) if own is not None else None
-        if live is None or not end_of(live) or time_to_live(live) == own:
+    def restore_ttl(self, hook: BundleObject, attempt: HookAttempt) -> None:
+        """Set the TTL of a finished Job to the value in the source."""
+        ttl = get_job_ttl(hook.manifest)
+        live = self.find(hook, attempt) if ttl is not None else None
+        if live is None or not get_terminal_phase(live) or get_job_ttl(live) == ttl:
             return
-        patch = {"metadata": {"uid": live["metadata"]["uid"]}, "spec": {TIME_TO_LIVE: own}}
+        patch = {"metadata": {"uid": live["metadata"]["uid"]}, "spec": {JOB_TTL_FIELD: ttl}}
         try:
-            self.session.acting.patch(self._path(hook, attempt.key), patch, content_type=MERGE_PATCH)
+            self.cluster.client.patch(self._get_path(hook, attempt.key), patch, content_type=MERGE_PATCH)
         except ApiError as error:
-            if not error.not_found:
+            if not error.is_not_found:
                 raise
 
-    def _may_be_in_use(self, hook: BundleObject, event: Event, live: Manifest) -> bool:
-        """A password that an earlier try of the installation made up: a database may have been set up with it."""
-        made_up = hook.key.group_kind == ("", "Secret") and hook.second is not None
-        ours = (live["metadata"].get("labels") or {}).get(HOOK_LABEL) == self.addon
-        return made_up and ours and event in EVENTS["install"]
+    @property
+    def _prerequisite_timeout(self) -> float:
+        return min(self.definition.hook_timeout, self.cluster.timeouts.prerequisite)
 
-    def _holds_data(self, key: ObjectKey, live: Manifest) -> bool:
-        """Whether something protected would go with it: charts make a database a hook to have it before a migration."""
-        if not may_take_along(key):
+    def _may_be_in_use(self, hook: BundleObject, event: HookEvent, live: Manifest) -> bool:
+        """Return True for a Secret that an earlier install attempt generated. A database may use its password."""
+        is_generated = hook.key.group_kind == ("", "Secret") and hook.second_render is not None
+        is_ours = (live["metadata"].get("labels") or {}).get(HOOK_LABEL) == self.definition.name
+        return is_generated and is_ours and event in HOOK_EVENTS_BY_OPERATION["install"]
+
+    def _owns_data(self, key: ObjectKey, live: Manifest) -> bool:
+        """Return True if a deletion would cascade to a protected object. Some charts create a database as a hook."""
+        if not may_own_protected_objects(key):
             return False
-        uid, reason = live["metadata"]["uid"], volume_reason(live) if may_take_volumes(key) else ""
-        if reason := reason or TakenAlong(self.session).by_uid([(key_of(live), uid)]).get(uid, ""):
-            self.progress(f"{key} is not deleted: {reason}")
+        uid = live["metadata"]["uid"]
+        reason = keep_stateful_set_with_pvcs(DeletionCandidate.from_live(key, live, "Background"))
+        if reason := reason or CascadeChecker(self.cluster).find_blockers([(get_object_key(live), uid)]).get(uid):
+            self.on_progress(f"keeping {key}: {reason}")
         return bool(reason)
 
-    def _namespace(self, key: ObjectKey) -> str:
-        """The render leaves it open for a kind that nothing but another hook's Job brings."""
-        return key.namespace or self.session.directory.definition(self.addon).definition.namespace
+    def _get_path(self, hook: BundleObject, key: ObjectKey) -> str:
+        # The render cannot set the namespace if another hook's Job installs the CRD.
+        return build_api_path(self.get_resource(hook), key.namespace or self.definition.namespace, key.name)
 
-    def _path(self, hook: BundleObject, key: ObjectKey) -> str:
-        return path_of(self.resource(hook), self._namespace(key), key.name)
-
-    def _create(self, collection: str, body: Manifest, attempt: Attempt) -> Manifest:
-        """A new namespace takes no Pod until a controller has given it its default ServiceAccount."""
-        until = time.monotonic() + min(self.seconds, self.session.timeouts.prerequisite)
+    def _create(self, collection_path: str, desired: Manifest, attempt: HookAttempt) -> Manifest:
+        deadline = time.monotonic() + self._prerequisite_timeout
         while True:
             try:
-                return self.session.acting.create(collection, body, lambda live: _is_of(live, attempt), query=CREATE)
+                return self.cluster.client.create(
+                    collection_path, desired, lambda live: _belongs_to(live, attempt), query=CREATE_QUERY
+                )
             except ApiError as error:
-                too_early = 'serviceaccount "default" not found' in error.text
-                if not too_early or time.monotonic() > until or self.renewal.lost.wait(self.session.timeouts.poll):
+                # A new namespace rejects Pods until a controller has created its default ServiceAccount.
+                too_early = 'serviceaccount "default" not found' in error.server_message
+                if not too_early or time.monotonic() > deadline or self.renewer.lost.wait(self.cluster.timeouts.poll):
                     raise
 
     def _delete(self, path: str, key: ObjectKey, live: Manifest) -> None:
-        client, uid = self.session.acting, live["metadata"]["uid"]
+        client, uid, timeout = self.cluster.client, live["metadata"]["uid"], self.definition.hook_timeout
 
-        def wanted(now: Manifest) -> bool:
-            return now["metadata"]["uid"] == uid and not now["metadata"].get("deletionTimestamp")
+        def should_delete(current: Manifest) -> bool:
+            return current["metadata"]["uid"] == uid and not current["metadata"].get("deletionTimestamp")
 
-        # Pods that still work have to be gone before the next ones start.
-        delete_as_seen(client, path, wanted, "Background" if end_of(live) else cascade_of(key))
-        left = wait_until_gone(
-            client,
-            path,
-            uid,
-            self.seconds,
-            lambda text: self.progress(f"{key}: {text}"),
-            self.renewal.lost,
-            self.session.timeouts,
+        def report(message: str) -> None:
+            self.on_progress(f"{key}: {message}")
+
+        # Running pods must exit before the new pods start.
+        delete_if(
+            client, path, should_delete, "Background" if get_terminal_phase(live) else get_propagation_policy(key)
         )
-        self.renewal.check()
-        if left:
+        remaining = wait_for_deletion(client, path, uid, timeout, report, self.renewer.lost, self.cluster.timeouts)
+        self.renewer.raise_if_lost()
+        if remaining:
             raise HookError(
-                f"was deleted and is still there after {self.seconds:.0f} s{held_by(left)}",
-                hint="have what holds it let go; the next run goes on from here",
+                f"the object is still being deleted after {timeout}s{format_deletion_blockers_suffix(remaining)}",
+                hint="check the controller that should remove the finalizers, then sync again",
             )
 
-    def _served(self, group: str, version: str, kind: str) -> Resource:
-        timeouts = self.session.timeouts
-        pace, title = Pace(timeouts.progress), describe_kind(group, version, kind)
-
-        def rediscover(_resource: Resource | None, _elapsed: float) -> None:
-            if pace.is_due():
-                self.progress(f"waiting until {title} is served")
-            self.session.rediscover()
-
-        resource = poll_until(
-            lambda: self.session.discovery.find(group, version, kind),
-            lambda found: found is not None,
-            timeout=min(self.seconds, timeouts.prerequisite),
-            interval=timeouts.poll,
-            on_retry=rediscover,
-            sleep=self.renewal.lost.wait,
-        )
-        if resource is None:
-            raise HookError(f"{title} is not served by this cluster", hint="install what brings it first")
-        return resource
+    def _require_served(self, group: str, version: str, kind: str) -> ApiResource:
+        if self.cluster.discovery.find(group, version, kind) is None:
+            api = f"{join_api_version(group, version)}/{kind}"
+            self.cluster.wait_until_served([api], self._prerequisite_timeout, self.on_progress, self.renewer.lost)
+        if resource := self.cluster.discovery.find(group, version, kind):
+            return resource
+        raise HookError(f"the cluster does not serve {format_gvk(group, version, kind)}", hint="install its CRD first")
 
 
-def _is_of(live: Manifest, attempt: Attempt) -> bool:
+def _belongs_to(live: Manifest, attempt: HookAttempt) -> bool:
     metadata = live["metadata"]
     token = (metadata.get("annotations") or {}).get(HOOK_ATTEMPT_ANNOTATION)
     return bool(metadata["uid"] == attempt.uid if attempt.uid else token == attempt.token)

@@ -1,188 +1,195 @@
-"""Objects that somebody else lays claim to: a hand-over in one run, a clash, what an absent add-on still holds, another
-Helm release's, a controller's.
+"""Resolve ownership conflicts with other add-ons, Helm releases and controllers.
 
-What another add-on of the run has, or may have, is never pruned.
+An object that another add-on manages, or may manage, is never pruned.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
 
 from ...addon.bundle import Bundle
+from ...addon.definition import AddonDefinition
 from ...addon.inventory import InventoryEntry
 from ...addon.plan import Plan, PlanItem
-from ...common.names import ADOPT_ANNOTATION, PROTECTED_KINDS
+from ...addon.resource import AddonResource
+from ...common.names import PROTECTED_KINDS
+from ...common.reasons import Code, Reason
 from ...k8s.manifest.objects import Manifest, ObjectKey
-from ...k8s.manifest.owners import controller_of, helm_release_of
-from ..run.context import Session
-from .digest import seal
-
-MOVES = "moves to add-on"
-"""How the reason begins for which an object is kept that another add-on of the run takes over."""
-
-_ASK = f'annotate it in the source with {ADOPT_ANNOTATION}: "true"'
+from ...k8s.manifest.owners import describe_controller, get_owning_helm_release
+from ..run.workspace import REMOVED, Intent
 
 
-@dataclass(frozen=True, slots=True)
-class Claims:
-    """What the add-ons lay claim to.
+@dataclass(frozen=True, kw_only=True)
+class OwnershipIndex:
+    """The objects that each add-on renders or has in its inventory.
 
-    ``sources`` tells where each rendered one has each of its objects from, ``holders`` which records hold an object,
-    ``hooks`` which rendered ones have it as a hook.
+    Attributes:
+        bundles: The bundles of the add-ons that were rendered.
+        definitions: The definitions of the planned add-ons.
+        is_partial_run: True if `addon_only` is set.
+        load_plan: Returns the stored plan of an add-on.
     """
 
-    sources: dict[str, dict[ObjectKey, str]]
-    holders: dict[ObjectKey, dict[str, InventoryEntry]]
-    hooks: dict[str, set[ObjectKey]]
+    bundles: Sequence[Bundle]
+    definitions: Mapping[str, AddonDefinition]
+    resources: Mapping[str, AddonResource]
+    intents: Mapping[str, Intent]
+    is_partial_run: bool
+    load_plan: Callable[[str], Plan | None]
 
-    @classmethod
-    def of(cls, session: Session, bundles: Iterable[Bundle]) -> Claims:
-        bundles = list(bundles)
-        sources = {
-            bundle.name: {item.key: item.source for item in bundle.objects if not item.generated} for bundle in bundles
+    @cached_property
+    def sources(self) -> dict[str, dict[ObjectKey, str]]:
+        """The source location of each object, by rendered add-on."""
+        return {b.name: {o.key: o.source for o in b.objects if not o.auto_created} for b in self.bundles}
+
+    @cached_property
+    def hooks(self) -> dict[str, set[ObjectKey]]:
+        """The hooks of each rendered add-on."""
+        return {bundle.name: {hook.key for hook in bundle.hooks} for bundle in self.bundles}
+
+    @cached_property
+    def inventory_entries(self) -> dict[ObjectKey, dict[str, InventoryEntry]]:
+        """The inventory entries for each object, by add-on."""
+        entries: dict[ObjectKey, dict[str, InventoryEntry]] = {}
+        for name, resource in sorted(self.resources.items()):
+            for key, entry in resource.inventory.entries.items():
+                entries.setdefault(key, {})[name] = entry
+        return entries
+
+    @cached_property
+    def desired_uids(self) -> dict[str, set[str]]:
+        """The UIDs of the live objects that each planned add-on still has in its source."""
+        plans = filter(None, map(self.load_plan, self.sources))
+        return {p.name: {i.live.uid for i in p.items if i.action not in ("prune", "keep")} - {""} for p in plans}
+
+    @cached_property
+    def unrendered(self) -> dict[str, str]:
+        """The add-ons that are invalid or failed to render, by namespace. The objects of these add-ons are unknown."""
+        rejected = [name for name, intent in self.intents.items() if intent is Intent.REJECT]
+        failed = [name for name, intent in self.intents.items() if intent is Intent.SYNC and name not in self.sources]
+        return {
+            **{str(self.resources[name].spec.get("namespace")): name for name in rejected if name in self.resources},
+            **{self.definitions[name].namespace: name for name in failed},
         }
-        holders: dict[ObjectKey, dict[str, InventoryEntry]] = {}
-        for name, record in sorted(session.records.items()):
-            for key, entry in record.inventory.entries.items():
-                holders.setdefault(key, {})[name] = entry
-        return cls(sources, holders, {bundle.name: {hook.key for hook in bundle.hooks} for bundle in bundles})
+
+    def is_removed(self, name: str) -> bool:
+        """Return True if the add-on's definition was removed."""
+        return self.intents.get(name) in REMOVED
+
+    def is_suspended(self, name: str) -> bool:
+        """Return True if a rendered add-on is suspended or paused."""
+        paused = name in self.resources and self.resources[name].paused
+        return name in self.sources and (self.definitions[name].suspend or paused)
+
+    def describe_state(self, name: str) -> str:
+        """Explain why an add-on cannot hand over its objects in this run. The text follows "which"."""
+        if self.is_suspended(name):
+            return "is suspended or paused"
+        if self.intents.get(name) is Intent.REJECT:
+            return "has an invalid definition"
+        if self.is_removed(name):
+            return "was removed from git"
+        if self.intents.get(name) is Intent.EXCLUDE or self.is_partial_run:
+            return "is not part of this run"
+        return "could not be rendered"
 
 
-def held_by_others(session: Session, name: str, item: PlanItem, live: Manifest) -> str:
-    """Why a live object that no add-on has yet can't be taken over: whose it is. Empty when it can."""
-    definition = session.directory.definition(name).definition
-    controller, release = controller_of(live), helm_release_of(live["metadata"])
-    if release == (definition.namespace, definition.release_name) or item.adoption_asked:
-        release = None
-    if not (controller or release) or (item.owner and item.key in session.record(item.owner).inventory):
-        return ""
-    if controller:
-        return f"belongs to {controller}, whose controller made it and goes on writing it: remove it from the source"
-    assert release
-    return f"belongs to Helm release {release[1]} in namespace {release[0]}. To take it from there, {_ASK}"
+def find_external_owner(
+    item: PlanItem, live: Manifest, definition: AddonDefinition, resources: Mapping[str, AddonResource]
+) -> Reason | None:
+    """Return a reason if a controller or another Helm release owns an object that is not in an inventory yet."""
+    owner = resources.get(item.live.owner or "")
+    if owner and item.key in owner.inventory:
+        return None
+    if controller := describe_controller(live):
+        return Reason(Code.OWNED_BY_CONTROLLER, controller=controller)
+    release = get_owning_helm_release(live["metadata"])
+    if release and release != (definition.namespace, definition.release_name) and not item.origin.adoption_requested:
+        return Reason(Code.OWNED_BY_HELM_RELEASE, namespace=release[0], release=release[1])
+    return None
 
 
-def settle_claims(session: Session, plan: Plan, claims: Claims) -> None:
-    """Judge every item against what the other add-ons of the run render and what all inventories hold.
-
-    To judge a plan again changes nothing.
-    """
-    actions = [item.action for item in plan.items]
-    for item in plan.items:
-        others = [name for name, objects in claims.sources.items() if item.key in objects and name != plan.name]
-        if item.action in ("prune", "keep"):
-            if others and item.kept_as == "stale":
-                item.action, item.reason = "keep", f"{MOVES} {others[0]}"
-        elif item.generated:
-            continue
-        elif others:
-            there = f"{others[0]} ({claims.sources[others[0]][item.key]})"
-            _block(item, f"is in two add-ons: here ({item.source}) and in {there}")
-        elif item.action == "blocked" and not item.left_out:
-            continue
-        elif holder := _holder(session, plan.name, item, claims):
-            _judge_holder(session, item, holder, claims)
-        elif item.owner and item.owner != plan.name:
-            _tell(item, f"its label names add-on {item.owner}, which does not have it")
-            item.owner = ""
-    for hook in plan.hooks.due:
-        others = [
-            name for name, objects in claims.sources.items() if hook.key in objects or hook.key in claims.hooks[name]
-        ]
-        others = [name for name in others if name != plan.name]
-        if others and hook.key.group_kind not in PROTECTED_KINDS:
-            _block(hook, f"is in two add-ons: here as a hook ({hook.source}) and in {others[0]}")
-    if pruned := plan.with_action("prune"):
-        _spare_what_others_hold(session, plan.name, pruned, claims)
-    if actions != [item.action for item in plan.items]:
-        seal(session.key, plan)
+def resolve_ownership_conflicts(plan: Plan, index: OwnershipIndex) -> Plan:
+    """Check the plan against the other add-ons of the run and all inventories. This pass is idempotent."""
+    others = [name for name in index.sources if name != plan.name]
+    plan = plan.map_items(partial(_resolve_item, index, plan.name, others))
+    return replace(
+        plan, hooks=replace(plan.hooks, pending=[_resolve_hook(index, others, h) for h in plan.hooks.pending])
+    )
 
 
-def _spare_what_others_hold(session: Session, name: str, pruned: list[PlanItem], claims: Claims) -> None:
-    """Keep what another add-on has under another identity, or may have.
-
-    That is so of what one that is not planned has in its inventory, and of what may have moved to one that could not be
-    rendered.
-    """
-    uids: dict[str, str] = {}
-    for other in claims.sources.keys() - {name}:
-        planned = session.directory.plan(other)
-        here = [item.uid for item in (planned.items if planned else []) if item.action not in ("prune", "keep")]
-        uids |= {uid: other for uid in here if uid}
-    unrendered = _unrendered(session, claims)
-    for item in pruned:
-        absent = [
-            other
-            for other, entry in claims.holders.get(item.key, {}).items()
-            if other not in {name, *claims.sources} and entry.state in ("pending", "applied")
-        ]
-        if item.uid in uids:
-            # One object can be served in two API groups (observed).
-            item.action, item.reason = "keep", f"{MOVES} {uids[item.uid]}"
-        elif absent:
-            item.action, item.reason = "keep", f"add-on {absent[0]} has it, too, {_why_absent(session, absent[0])}"
-        elif taker := unrendered.get(item.key.namespace):
-            item.action, item.reason = "keep", f"may have moved to add-on {taker}, {_why_absent(session, taker)}"
-
-
-def _unrendered(session: Session, claims: Claims) -> dict[str, str]:
-    """The add-ons of the run of which nobody knows what their source has, by the namespace of most of their objects."""
-    found = {str(session.record(name).spec.get("namespace")): name for name in session.info.protected}
-    for name in session.info.order:
-        if name not in claims.sources:
-            found[session.directory.definition(name).definition.namespace] = name
-    return found
+def _resolve_item(index: OwnershipIndex, addon: str, others: Collection[str], item: PlanItem) -> PlanItem:
+    rival = next((name for name in others if item.key in index.sources[name]), None)
+    if item.action in ("prune", "keep"):
+        if rival and item.kept_state == "stale":
+            return item.decide("keep", item.verdict, Reason(Code.MOVED_TO_ADDON, addon=rival))
+        reason = _find_other_claim(index, addon, others, item) if item.action == "prune" else None
+        return item.decide("keep", item.verdict, reason) if reason else item
+    if item.origin.auto_created:
+        return item
+    if rival:
+        other = f"{rival} ({index.sources[rival][item.key]})"
+        return _block(item, Reason(Code.DUPLICATE_OBJECT, source=item.origin.source, other=other))
+    if item.action == "blocked" and not item.is_skipped:
+        return item
+    if owner := _find_other_owner(index, addon, item):
+        if index.is_removed(owner) or (owner in index.sources and not index.is_suspended(owner)):
+            return _add_note(item, Reason(Code.HANDED_OVER, addon=owner))
+        if item.origin.adoption_requested:
+            return _add_note(item, Reason(Code.TAKEN_OVER, addon=owner))
+        return _block(item, Reason(Code.OWNED_BY_ADDON, addon=owner, state=index.describe_state(owner)))
+    if item.live.owner and item.live.owner != addon:
+        note = Reason(Code.STALE_OWNER_LABEL, addon=item.live.owner)
+        return _add_note(replace(item, live=replace(item.live, owner="")), note)
+    return item
 
 
-def _holder(session: Session, name: str, item: PlanItem, claims: Claims) -> str:
-    """The other add-on that has the object, by its label or by its record; empty for none."""
-    label, holders = item.owner or "", claims.holders.get(item.key, {})
-    if label == name and name in holders:
-        return ""
-    if label and label != name and (label in holders or label in claims.sources or label in session.info.removed):
+def _resolve_hook(index: OwnershipIndex, others: Collection[str], hook: PlanItem) -> PlanItem:
+    rival = next((name for name in others if hook.key in index.sources[name] or hook.key in index.hooks[name]), None)
+    if rival and hook.key.group_kind not in PROTECTED_KINDS:
+        return _block(hook, Reason(Code.DUPLICATE_OBJECT, source=f"hook in {hook.origin.source}", other=rival))
+    return hook
+
+
+def _find_other_claim(index: OwnershipIndex, addon: str, others: Collection[str], item: PlanItem) -> Reason | None:
+    """Return a reason if another add-on manages, or may manage, an object that is about to be pruned."""
+    for name in others:
+        # Two API groups can serve the same object under different keys.
+        if item.live.uid in index.desired_uids.get(name, ()):
+            return Reason(Code.MOVED_TO_ADDON, addon=name)
+    for name, entry in index.inventory_entries.get(item.key, {}).items():
+        if name != addon and name not in index.sources and entry.state in ("pending", "applied"):
+            return Reason(Code.SHARED_WITH_ADDON, addon=name, state=index.describe_state(name))
+    if unrendered := index.unrendered.get(item.key.namespace):
+        return Reason(Code.MAY_HAVE_MOVED, addon=unrendered, state=index.describe_state(unrendered))
+    return None
+
+
+def _find_other_owner(index: OwnershipIndex, addon: str, item: PlanItem) -> str | None:
+    """Return the other add-on that manages the object, according to the owner label or an inventory."""
+    label, entries = item.live.owner, index.inventory_entries.get(item.key, {})
+    if label == addon and addon in entries:
+        return None
+    if label and label != addon and (label in entries or label in index.sources or index.is_removed(label)):
         return label
-    for other, entry in holders.items():
-        if item.owner is None:
-            # It is not there yet, or not any more: that add-on makes it again, unless its source gave it up.
-            holds = entry.state in ("pending", "applied") and other not in {*claims.sources, *session.info.removed}
+    for name, entry in entries.items():
+        if label is None:
+            # The object is missing. The other add-on will recreate it, unless it was removed from that add-on's source.
+            owns = entry.state in ("pending", "applied") and name not in index.sources and not index.is_removed(name)
         else:
-            # With another uid, somebody else made it anew.
-            holds = entry.uid in ("", item.uid)
-        if other != name and holds:
-            return other
-    return ""
+            owns = entry.uid in ("", item.live.uid)
+        if name != addon and owns:
+            return name
+    return None
 
 
-def _judge_holder(session: Session, item: PlanItem, holder: str, claims: Claims) -> None:
-    """An object that another add-on has, and that no other add-on of the run renders."""
-    rests = holder in claims.sources and session.rests(holder)
-    if holder in session.info.removed or (holder in claims.sources and not rests):
-        _tell(item, f"handed over by add-on {holder}")
-    elif item.adoption_asked:
-        _tell(item, f"taken from add-on {holder}, as its source asks")
-    else:
-        why = "which is suspended or paused" if rests else _why_absent(session, holder)
-        _block(item, f"belongs to add-on {holder}, {why}. To take it from there, {_ASK}")
+def _add_note(item: PlanItem, note: Reason) -> PlanItem:
+    return item if note in item.notes else replace(item, notes=[note, *item.notes])
 
 
-def _tell(item: PlanItem, text: str) -> None:
-    """Say whose it was, once, before what else there is to say, such as why it can't be changed."""
-    if not item.reason.startswith(text):
-        item.reason = f"{text}; {item.reason}" if item.reason else text
-
-
-def _why_absent(session: Session, owner: str) -> str:
-    if owner in session.info.protected:
-        return "whose definition is invalid"
-    if owner in session.info.removed:
-        return "whose definition left git"
-    if owner in session.info.others or session.info.options.only:
-        return "which is not part of this run"
-    return "which could not be rendered"
-
-
-def _block(item: PlanItem, reason: str) -> None:
-    item.action, item.verdict, item.reason = "blocked", "verified", reason
-    # Not just left out: the add-on is to be sorted out before anything of it is written.
-    item.immutable, item.held_by = [], ""
+def _block(item: PlanItem, reason: Reason) -> PlanItem:
+    # A conflict stops the whole add-on, so the item must not count as skipped.
+    blockers = replace(item.blockers, immutable_fields=[], blocked_by=None)
+    return replace(item.decide("blocked", "verified", reason), notes=[], blockers=blockers)

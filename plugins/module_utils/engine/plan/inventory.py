@@ -1,4 +1,4 @@
-"""What an add-on's inventory becomes: entries by what the plan says and by what the run did."""
+"""Compute the inventory that results from a plan."""
 
 from __future__ import annotations
 
@@ -6,39 +6,39 @@ from dataclasses import replace
 
 from ...addon.inventory import Inventory, InventoryEntry
 from ...addon.plan import Plan
-from ...addon.result import Outcome
+from ...addon.result import AddonResult
 
 
-def inventory_after(before: Inventory, plan: Plan, outcome: Outcome | None = None) -> Inventory:
-    """The inventory after a run that did what ``outcome`` says; without one, after a run that had nothing to do.
+def build_next_inventory(before: Inventory, plan: Plan, result: AddonResult | None = None) -> Inventory:
+    """Return the inventory after a run with this result.
 
-    Facts of objects that were only checked are not recorded anew as long as nothing else is.
+    Without a result, unchanged objects keep their recorded state, so that a run with nothing to do writes nothing.
     """
-    after = Inventory(dict(before.entries))
-    entries = after.entries
-    applied = {item.key: item for item in outcome.applied} if outcome else {}
-    pruned = {item.key for item in outcome.pruned} if outcome else set()
-    gone = {*plan.gone, *(outcome.gone if outcome else [])}
+    inventory = Inventory(dict(before.entries))
+    entries, done = inventory.entries, result or AddonResult(plan.name)
+    applied = {applied.key: applied.applied_state for applied in done.applied}
+    pruned = set(done.pruned)
     for item in plan.items:
-        key, known = item.key, entries.get(item.key)
-        if item.generated and (not item.managed or (outcome and item.action == "create" and key not in applied)):
-            # Somebody else made the namespace, before this run or in it.
+        key, entry = item.key, entries.get(item.key)
+        not_created = result is not None and item.action == "create" and key not in applied
+        if item.origin.auto_created and (not item.is_managed or not_created):
+            # Another client created the namespace, before or during this run.
             entries.pop(key, None)
         elif item.action == "keep":
-            after.remember(key, item.version, item.kept_as, item.uid)
+            inventory.track(key, item.version, item.kept_state, item.live.uid)
         elif item.action == "prune":
-            if known and key in pruned:
-                entries[key] = replace(known, state="pruning")
+            if entry and key in pruned:
+                entries[key] = replace(entry, state="pruning")
         elif key in applied:
-            entries[key] = InventoryEntry(key, item.version, "applied", applied[key].facts)
-        elif item.action == "unchanged" and item.managed:
-            recorded = known.facts if known and not outcome else None
-            # One that was restored has another uid, and by the old one it could never be pruned.
-            is_same = recorded and (item.facts is None or item.facts.uid == recorded.uid)
-            entries[key] = InventoryEntry(key, item.version, "applied", recorded if is_same else item.facts)
-    for key in outcome.completed if outcome else []:
-        if (entry := entries.get(key)) and entry.facts:
-            entries[key] = replace(entry, facts=replace(entry.facts, completed=True))
-    for key in gone:
+            entries[key] = InventoryEntry(key, item.version, "applied", applied[key])
+        elif item.action == "unchanged" and item.is_managed:
+            recorded = entry.applied_state if entry and not result else None
+            # An object restored from a backup has a new UID. With the old UID recorded, it could never be pruned.
+            same_uid = recorded and (item.applied_state is None or item.applied_state.uid == recorded.uid)
+            entries[key] = InventoryEntry(key, item.version, "applied", recorded if same_uid else item.applied_state)
+    for key in done.completed_jobs:
+        if (entry := entries.get(key)) and entry.applied_state:
+            entries[key] = replace(entry, applied_state=replace(entry.applied_state, completed=True))
+    for key in (*plan.missing_objects, *done.missing_objects):
         entries.pop(key, None)
-    return after
+    return inventory

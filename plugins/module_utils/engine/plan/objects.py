@@ -1,515 +1,519 @@
-"""Plans the objects that the source has: each is dry-run, and compared with the live object it was computed from.
+"""Plan the objects of the bundle with a server-side dry run each.
 
-What can't be dry-run, since its namespace or its kind comes or changes with the same run, is checked offline.
+An object that cannot be dry-run yet, because the same run creates its namespace or CRD, is simulated offline.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 
-from ...addon.bundle import Bundle, BundleObject
-from ...addon.inventory import AppliedFacts
-from ...addon.plan import CHANGES, Action, PlanItem
+from ...addon.bundle import BundleObject
+from ...addon.inventory import AppliedState
+from ...addon.plan import (
+    CHANGE_ACTIONS,
+    Action,
+    ApplyRequest,
+    Blockers,
+    LiveState,
+    Origin,
+    OwnershipChanges,
+    Plan,
+    PlanItem,
+)
 from ...common.errors import AddonError, ClusterError
-from ...common.names import OWNER_LABEL, RECORD_GROUP
-from ...common.text import listed
-from ...k8s.api.delete import last_state
-from ...k8s.api.discovery import Resource, is_built_in, path_of
+from ...common.names import ADDON_GROUP
+from ...common.reasons import Code, Reason
+from ...common.text import format_list
+from ...k8s.api.delete import find_deleted_object
+from ...k8s.api.discovery import ApiResource, build_api_path, is_builtin_group
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.annotations import adoption_asked
-from ...k8s.manifest.crds import describe_kind, is_definition, kinds_brought
-from ...k8s.manifest.graph import ObjectOrder
-from ...k8s.manifest.kinds import WEBHOOK_CONFIGURATIONS
-from ...k8s.manifest.objects import GroupKind, Manifest, ObjectKey, mappings_of, resource_version_of, split_api_version
-from ...k8s.manifest.status import has_completed, held_by, time_to_live
-from ...k8s.ssa.diff import differs
-from ...k8s.ssa.dry_run import DryRun, dry_run, rehearse
-from ...k8s.ssa.managed_fields import Entry, entries_of, in_version
-from ...k8s.ssa.managers import with_lingering_marks, without_marks
-from ...k8s.ssa.ownership import fingerprint, own_entry
-from ...k8s.ssa.predict import overlaid
-from ...k8s.validation.limits import bundle_faults, object_faults
-from ..drift.fingerprints import body_hash, definition_facts, facts_of
-from ..run.context import Progress, Session
-from ..run.dependencies import bundles_of_dependencies, dependencies
-from .conflicts import held_by_others
-from .desired import Bodies, Body
-from .diffs import States
-from .hooks import hooks_ahead
-from .prerequisites import WebhooksInTheWay, lacking
-from .recreate import plan_change_in_place
-from .schemas import Schemas
+from ...k8s.manifest.annotations import get_owner_label, has_adopt_annotation, has_replace_annotation
+from ...k8s.manifest.crds import format_gvk, is_crd, list_provided_kinds
+from ...k8s.manifest.graph import ObjectGraph
+from ...k8s.manifest.kinds import WEBHOOK_CONFIGURATION_KINDS
+from ...k8s.manifest.objects import (
+    GroupKind,
+    Manifest,
+    ObjectKey,
+    as_dict_list,
+    get_resource_version,
+    split_api_version,
+)
+from ...k8s.manifest.status import format_deletion_blockers_suffix, get_job_ttl, is_job_complete
+from ...k8s.ssa.diff import has_diff
+from ...k8s.ssa.dry_run import DryRunResult, dry_run_apply, dry_run_recreate
+from ...k8s.ssa.managed_fields import ManagedFieldsEntry, get_managed_fields, replace_removed_api_versions
+from ...k8s.ssa.ownership import compute_fingerprint, find_own_apply_entry
+from ...k8s.ssa.predict import merge_into_live
+from ...k8s.ssa.previous_managers import preserve_tracking_annotations, strip_previous_manager_metadata
+from ...k8s.validation.limits import find_object_errors, find_service_conflicts
+from ..drift.fingerprints import build_applied_state, hash_desired_object
+from .conflicts import find_external_owner
+from .desired import DesiredObject, DesiredObjectBuilder
+from .hooks import list_pre_apply_hooks
+from .inputs import PlanRequest
+from .prerequisites import BlockingWebhookFinder, find_missing_prerequisite
+from .recreate import plan_immutable_change
+from .schemas import SchemaValidator
 from .takeover import (
-    absorbed_at_adoption,
-    contested_fields,
-    edits_by_hand,
-    kept_by_former_tools,
-    removed_at_most,
-    removed_versions,
-    repairs_of,
-    shared_fields,
-    taken_over_halfway,
+    estimate_removed_fields,
+    find_conflicting_fields,
+    find_entries_to_migrate,
+    find_kubectl_edits,
+    find_ownership_repairs,
+    find_removed_api_versions,
+    find_shared_fields,
+    is_partially_adopted,
+    list_unmigrated_warnings,
 )
 
-_READ_ATTEMPTS = 4
+_NAMESPACE = ("", "Namespace")
+_DRY_RUN_ATTEMPTS = 4
 
 
-@dataclass
-class SourcePlanner:
-    """Plans one bundle against the cluster, its namespaces and CustomResourceDefinitions before everything else.
+def plan_objects(plan: Plan, request: PlanRequest) -> Plan:
+    """Add one item for each object of the bundle, in the bundle's order."""
+    return replace(plan, items=_ObjectPlanner(request).plan_all())
 
-    :param states: gets what each object is and will be.
-    :param open_render: why the render may not be what a sync will apply, empty when it is.
-    """
 
-    session: Session
-    bundle: Bundle
-    states: States
-    open_render: str
-    progress: Progress
-    _refusals: dict[ObjectKey, ApiError] = field(default_factory=dict)
-    _changing_kinds: set[GroupKind] = field(default_factory=set)
-    _ending_namespaces: set[str] = field(default_factory=set)
-    _ending_kinds: set[GroupKind] = field(default_factory=set)
-
-    def __post_init__(self) -> None:
-        # Made once, before the threads start: two of them would each ask the server.
-        bundles = [self.bundle, *bundles_of_dependencies(self.session, self.bundle.name)]
-        self._bringing = [(item.key, item.manifest) for bundle in bundles for item in bundle.objects]
-        self._hooks_ahead = {hook.key: hook.manifest for hook in hooks_ahead(self.session, self.bundle)}
-        self._bringing += self._hooks_ahead.items()
-        brought = [manifest for _key, manifest in self._bringing]
-        self._kinds = list(kinds_brought(brought))
-        self._schemas = Schemas(self.session, brought)
-        self._bodies = Bodies(self.session, self.bundle.name, self._schemas, brought)
-        self._in_the_way = WebhooksInTheWay(self.session, self.bundle, self._bodies)
-        self._clashes = bundle_faults(item.manifest for item in self.bundle.objects)
-        self._hides_fields = bool(self.session.directory.definition(self.bundle.name).definition.mask)
-        # Namespaces that this add-on, or one that it depends on, creates.
-        self._coming_namespaces = {key.name for key, _ in self._bringing if key.group_kind == ("", "Namespace")}
-
-    def items(self) -> list[PlanItem]:
-        """One item per object, in the order of the bundle."""
-        first = [item for item in self.bundle.objects if _holds_others(item)]
-        others = [item for item in self.bundle.objects if not _holds_others(item)]
-        planned = {item.key: item for item in self.session.each(self._item, first, self._far)}
-        self._changing_kinds = self._kinds_of_changing_definitions(list(planned.values()))
-        self._note_what_ends([item for item in planned.values() if item.action == "create" and item.uid])
-        planned |= {item.key: item for item in self.session.each(self._item, others, self._far)}
-        self._simulate_what_waits(planned)
-        self._doubt_made_up([planned[item.key] for item in self.bundle.objects if item.second is not None])
-        return [planned[item.key] for item in self.bundle.objects]
-
-    def _note_what_ends(self, items: list[PlanItem]) -> None:
-        """Namespaces and kinds that are being deleted, and what lives in them with them."""
-        keys = {item.key for item in items}
-        self._ending_namespaces = {key.name for key in keys if key.group_kind == ("", "Namespace")}
-        brought = (item.manifest for item in self.bundle.objects if item.key in keys)
-        self._ending_kinds = {(group, kind) for group, _version, kind, _ in kinds_brought(brought)}
-
-    def _simulate_what_waits(self, planned: dict[ObjectKey, PlanItem]) -> None:
-        """Simulate what was refused only for want of something that this run brings before it."""
-        refused = [
-            item for item in self.bundle.objects if item.key in self._refusals and planned[item.key].action == "blocked"
+class _ObjectPlanner:
+    def __init__(self, request: PlanRequest) -> None:
+        self._request = request
+        self._cluster = request.cluster
+        self._sources = request.bundle.objects
+        self._pre_hooks = list_pre_apply_hooks(request)
+        # The objects that exist by the time the sync applies this bundle.
+        self._upcoming = [
+            *(source for bundle in (request.bundle, *request.dependency_bundles) for source in bundle.objects),
+            *self._pre_hooks,
         ]
-        if not refused:
-            return
-        coming = self._changing(planned.values()) | self._hooks_ahead.keys()
-        order = ObjectOrder.of(manifest for _key, manifest in self._bringing)
-        for item in refused:
-            made, error = planned[item.key], self._refusals[item.key]
-            webhook = self._webhook_of(error)
-            needed = lacking(error, order.among(webhook or item.key, coming))
-            if needed is None:
-                continue
-            if webhook and not made.uid and (_holds_others(item) or order.needs(needed, item.key)):
-                # Who answers the webhook can't do without it.
-                continue
-            with suppress(ClusterError):
-                self._simulate(made, item, f"needs {needed}, which comes with this run")
-                made.in_the_way = needed if webhook else None
+        manifests = [source.manifest for source in self._upcoming]
+        self._upcoming_kinds = list(list_provided_kinds(manifests))
+        self._upcoming_namespaces = {s.key.name for s in self._upcoming if s.key.group_kind == _NAMESPACE}
+        self._schemas = SchemaValidator(request.cluster, manifests)
+        self._desired = DesiredObjectBuilder(request.cluster, request.definition, self._schemas, manifests)
+        self._webhooks = BlockingWebhookFinder(request, self._desired)
+        self._service_conflicts = find_service_conflicts(source.manifest for source in self._sources)
+        self._rejections: dict[ObjectKey, ApiError] = {}
+        self._changing_kinds: set[GroupKind] = set()
+        self._terminating_namespaces: set[str] = set()
+        self._terminating_kinds: set[GroupKind] = set()
 
-    def _webhook_of(self, error: ApiError) -> ObjectKey | None:
-        """The configuration of the webhook that nobody answered, where this add-on or one that it needs brings it."""
-        configurations = (each for each in self._bringing if each[0].group_kind in WEBHOOK_CONFIGURATIONS)
-        for key, manifest in configurations if error.webhook else ():
-            if any(webhook.get("name") == error.webhook for webhook in mappings_of(manifest.get("webhooks"))):
-                return key
-        return None
+    def plan_all(self) -> list[PlanItem]:
+        # Namespaces and CRDs come first, because their plans decide how the other objects can be checked.
+        items = self._plan_in_parallel(source for source in self._sources if _is_container(source))
+        changing = self._list_changing(item for item in items.values() if self._changes_spec(item))
+        self._changing_kinds = _list_kinds(source for source in self._upcoming if source.key in changing)
+        terminating = {key for key, item in items.items() if item.action == "create" and item.live.uid}
+        self._terminating_namespaces = {key.name for key in terminating if key.group_kind == _NAMESPACE}
+        self._terminating_kinds = _list_kinds(source for source in self._sources if source.key in terminating)
 
-    def _far(self, done: int, total: int) -> None:
-        self.progress(f"{self.bundle.name}: compared {done} of {total} objects with the cluster")
+        items |= self._plan_in_parallel(source for source in self._sources if not _is_container(source))
+        items |= self._simulate_rejected(items)
+        items |= _warn_about_regeneration([items[s.key] for s in self._sources if s.second_render is not None])
+        return [items[source.key] for source in self._sources]
 
-    def _doubt_made_up(self, items: list[PlanItem]) -> None:
-        """What a chart makes up fits together (a password and its hash), so one part that is made anew may not fit."""
-        there = [item for item in items if item.uid and item.action != "create"]
-        for item in items:
-            if item.action == "create" and there:
-                item.warnings.append(f"gets values made up anew, and {there[0].key} keeps its own: see if they fit")
+    def _plan_in_parallel(self, sources: Iterable[BundleObject]) -> dict[ObjectKey, PlanItem]:
+        def report(done: int, total: int) -> None:
+            self._request.on_progress(f"compared {done} of {total} objects with the cluster")
 
-    def _kinds_of_changing_definitions(self, own: list[PlanItem]) -> set[GroupKind]:
-        """Kinds whose schema this run changes, in this add-on or in one that it depends on."""
-        changing = self._changing(item for item in own if self._schema_moves(item))
-        changed = (manifest for key, manifest in self._bringing if key in changing)
-        return {(group, kind) for group, _version, kind, _ in kinds_brought(changed)}
+        return {item.key: item for item in self._cluster.map_parallel(self._plan_object, sources, report)}
 
-    def _changing(self, own: Iterable[PlanItem]) -> set[ObjectKey]:
-        """What this run changes: of these items, and in add-ons that this one depends on."""
-        changing = {item.key for item in own if item.action in CHANGES}
-        for name in dependencies(self.session, self.bundle.name):
-            plan = self.session.directory.plan(name)
-            changing |= {item.key for item in plan.changes} if plan else set()
-        return changing
+    def _list_changing(self, items: Iterable[PlanItem]) -> set[ObjectKey]:
+        return {*(item.key for item in items if item.action in CHANGE_ACTIONS), *self._request.dependency_changes}
 
-    def _schema_moves(self, item: PlanItem) -> bool:
-        before, after = self.states.of(item.key)
+    def _changes_spec(self, item: PlanItem) -> bool:
+        before, after = self._request.diffs.get_states(item.key)
         return before is None or after is None or before.get("spec") != after.get("spec")
 
-    def _item(self, item: BundleObject) -> PlanItem:
-        key, group = item.key, item.key.group
-        made = _undecided(item)
-        resource = self.session.discovery.find(group, item.version, key.kind)
+    # One object
+
+    def _plan_object(self, source: BundleObject) -> PlanItem:
+        origin = Origin(source.source, source.auto_created, has_adopt_annotation(source.manifest))
+        key, item = source.key, PlanItem(source.key, source.version, "blocked", "unknown", origin=origin)
+        resource = self._cluster.discovery.find(key.group, source.version, key.kind)
+        if errors := [*find_object_errors(source.manifest), *self._service_conflicts.get(key, [])]:
+            return item.decide("blocked", "verified", Reason(Code.INVALID_OBJECT, error=format_list(errors, 3)))
+        if resource is None:
+            try:
+                return self._plan_unserved(item, source)
+            except AddonError as error:
+                return self._plan_failure(item, source, error)
+        if key.group == ADDON_GROUP:
+            return item.decide("blocked", "verified", Reason(Code.RESERVED_KIND))
+        if resource.namespaced and not key.namespace:
+            return item.decide("blocked", "unknown", Reason(Code.SCOPE_UNKNOWN))
+        item = self._plan_served(item, source, resource)
+        if item.verdict == "verified" and item.action != "blocked" and (detail := self._request.provisional_reason):
+            return item.decide(item.action, "simulated", Reason(Code.PROVISIONAL_RENDER, detail=detail))
+        return item
+
+    def _plan_unserved(self, item: PlanItem, source: BundleObject) -> PlanItem:
+        key, discovery = source.key, self._cluster.discovery
+        gvk = format_gvk(key.group, source.version, key.kind)
+        if discovery.is_group_stale(key.group):
+            return item.decide("blocked", "unknown", Reason(Code.API_GROUP_UNAVAILABLE, group=key.group))
+        if self._schemas.has_bundled_crd(source.manifest):
+            return self._simulate(item, source, Reason(Code.CRD_PENDING, gvk=gvk))
+        if versions := discovery.list_versions(key.group, key.kind):
+            reason = Reason(Code.API_VERSION_NOT_SERVED, gvk=gvk, versions=", ".join(versions))
+        elif is_builtin_group(key.group):
+            reason = Reason(Code.KIND_NOT_SUPPORTED, gvk=gvk, version=discovery.server_version)
+        else:
+            reason = Reason(Code.CRD_NOT_INSTALLED, gvk=gvk)
+        return item.decide("blocked", "verified", reason)
+
+    def _plan_served(self, item: PlanItem, source: BundleObject, resource: ApiResource) -> PlanItem:
+        """Read and dry-run the object until both responses refer to the same resourceVersion."""
+        key, api_version = source.key, source.manifest["apiVersion"]
+        path = build_api_path(resource, key.namespace, key.name)
+        removed_versions: set[str] = set()
+        edits: list[ManagedFieldsEntry] = []
+        attempted: Action | None = None
         try:
-            if faults := [*object_faults(item.manifest), *self._clashes.get(key, [])]:
-                made.verdict, made.reason = "verified", listed(faults, 3)
-            elif resource is None:
-                self._unserved(made, item)
-            elif group == RECORD_GROUP:
-                made.verdict, made.reason = "verified", "records of this product are not installed by an add-on"
-            elif resource.namespaced and not key.namespace:
-                made.reason = "its kind is served only since it was rendered, which left its namespace open: run again"
-            else:
-                self._check(made, item, resource)
+            for _attempt in range(_DRY_RUN_ATTEMPTS):
+                live = self._cluster.client.get_or_none(path)
+                item = replace(item, live=LiveState(uid=live["metadata"]["uid"] if live else ""))
+                if self._cluster.client.read_only:
+                    return self._plan_read_only(item, source, live)
+                if live and (reason := self._find_termination(key, live)):
+                    attempted = "create"
+                    return self._plan_after_termination(item, source, path, reason)
+                repaired = live
+                if live and removed_versions:
+                    repaired = replace_removed_api_versions(live, removed_versions, api_version)
+                migrated = edits or (
+                    find_entries_to_migrate(self._cluster, key, repaired, api_version) if repaired else []
+                )
+                desired = self._desired.build(source, repaired, migrated)
+                try:
+                    desired, result = self._dry_run(path, desired, repaired, migrated, bool(removed_versions))
+                except ApiError as error:
+                    if live and error.immutable_fields and key.group_kind not in self._changing_kinds:
+                        attempted = "replace" if has_replace_annotation(source.manifest) else None
+                        return self._plan_immutable(item, source, path, live, error)
+                    if live and error.removed_api_version and not removed_versions:
+                        removed_versions = find_removed_api_versions(
+                            self._cluster, key, live, error.removed_api_version
+                        )
+                    elif (
+                        live and not edits and error.status == 422 and (found := find_kubectl_edits(live, api_version))
+                    ):
+                        edits = found
+                    elif not error.is_precondition_failed:
+                        raise
+                    continue
+                planned = _with_desired(_with_dry_run(item, result, migrated), source, desired)
+                if live is None and result.created:
+                    return self._plan_create(planned, resource, desired.manifest, result)
+                if live is not None and get_resource_version(live) == get_resource_version(result.predicted):
+                    planned = planned.warn(*list_unmigrated_warnings(repaired or live, migrated, api_version))
+                    return self._plan_update(planned, desired.manifest, live, result, migrated, removed_versions)
         except AddonError as error:
-            asked, uid, made = made.action, made.uid, _undecided(item)
-            made.uid = uid
-            try:
-                self._failed(made, item, error, asked)
-            except AddonError as other:
-                made.action, made.verdict, made.reason = "blocked", "unknown", other.message
-        if made.verdict == "verified" and made.action != "blocked" and self.open_render:
-            made.verdict, made.reason = "simulated", self.open_render
-        return made
-
-    def _unserved(self, made: PlanItem, item: BundleObject) -> None:
-        key, discovery = item.key, self.session.discovery
-        kind = describe_kind(key.group, item.version, key.kind)
-        if discovery.group_is_stale(key.group):
-            made.reason = f"API group {key.group} does not answer, so its kinds are not known"
-        elif self._schemas.brings(item.manifest):
-            self._simulate(made, item, f"{kind} comes with this run")
-        elif versions := discovery.versions_of(key.group, key.kind):
-            made.verdict = "verified"
-            made.reason = f"{kind} is not served by this cluster. It serves {', '.join(versions)}: change apiVersion"
-        elif is_built_in(key.group):
-            made.verdict = "verified"
-            made.reason = (
-                f"{kind} is a kind of Kubernetes itself that {self.session.info.server_version} does not have. "
-                "Leave it out of the source, or write what took its place"
-            )
-        else:
-            made.verdict = "verified"
-            made.reason = (
-                f"{kind} is not served by this cluster. Install what brings it first, in an add-on named in dependsOn"
-            )
-
-    def _simulate(self, made: PlanItem, item: BundleObject, reason: str) -> None:
-        """Plan without the server's word; an object that lives already, in an older version of its kind, is updated."""
-        key = item.key
-        older = self.session.discovery.preferred(key.group, key.kind)
-        live = self.session.acting.find(path_of(older, key.namespace, key.name)) if older else None
-        api_version = item.manifest["apiVersion"]
-        same_version = live is not None and live["apiVersion"] == api_version
-        absorbed = absorbed_at_adoption(self.session, key, live, api_version) if live and same_version else []
-        body = self._bodies.of(item, live, absorbed)
-        self._note(made, item, body)
-        if live:
-            made.absorbs = sorted({entry.manager for entry in absorbed})
-            made.removes = removed_at_most(live, body.manifest, absorbed)
-            made.warnings += kept_by_former_tools(live, absorbed, api_version)
-            self._compare(made, item, body.manifest, live, overlaid(live, body.manifest))
-            made.facts = None
-            if made.action == "unchanged":
-                made.action = "adopt"
-            elif made.action == "adopt" and made.foreign:
-                # Only the server can prove that taking it over changes nothing.
-                made.action = "update"
-        else:
-            made.action = "create"
-            self.states.note(key, None, body.manifest)
-        if made.action != "blocked":
-            made.verdict, made.reason = "simulated", reason
-            self._check_offline(made, body.manifest)
-
-    def _check_offline(self, made: PlanItem, body: Manifest) -> None:
-        faults = self._schemas.faults(body)
-        if faults:
-            made.action, made.reason = "blocked", f"{made.reason}, and its schema refuses it: {listed(faults, 3)}"
-        elif not self._schemas.checked(body):
-            made.reason += ", and no schema is known to check it with"
-
-    def _check(self, made: PlanItem, item: BundleObject, resource: Resource) -> None:
-        """Dry-run the object and compare the reply with the live object it was computed from."""
-        path, api_version = path_of(resource, item.key.namespace, item.key.name), item.manifest["apiVersion"]
-        removed: set[str] = set()
-        edits: list[Entry] = []
-        for _attempt in range(_READ_ATTEMPTS):
-            live = self.session.acting.find(path)
-            made.uid = live["metadata"]["uid"] if live else ""
-            if self.session.info.reads_only:
-                self._look_at(made, item, live)
-                return
-            if live and (ending := self._ending(item, live)):
-                self._anew(made, item, path, live, ending)
-                return
-            owned = in_version(live, removed, api_version) if live and removed else live
-            absorbed = edits or (absorbed_at_adoption(self.session, item.key, owned, api_version) if owned else [])
-            body = self._bodies.of(item, owned, absorbed)
-            if item.key.group_kind == ("", "Secret") or self._hides_fields:
-                self.states.know(live, body.manifest)
-            try:
-                body, asked = self._dry_run(path, body, owned, absorbed, unappliable=bool(removed))
-            except ApiError as error:
-                if live and error.immutable_fields and item.key.group_kind not in self._changing_kinds:
-                    self._unchangeable(made, item, path, live, error)
-                    return
-                if live and error.removed_version and not removed:
-                    removed = removed_versions(self.session, item.key, live, error.removed_version)
-                elif live and not edits and error.status == 422 and (found := edits_by_hand(live, api_version)):
-                    edits = found
-                elif not error.precondition_failed:
-                    raise
-                continue
-            if live is None and asked.created:
-                break
-            if live is not None and resource_version_of(live) == resource_version_of(asked.predicted):
-                break
-        else:
-            made.reason = "the live object changed each time it was read"
-            return
-        made.verdict = "verified"
-        made.takes_over, made.removes = asked.takes_over, asked.removes
-        made.first, made.clears = asked.first, asked.clears
-        made.absorbs = sorted({entry.manager for entry in absorbed})
-        made.warnings = asked.warnings
-        self._note(made, item, body)
-        if live is None:
-            if facts := self._has_run(item, resource, body.manifest):
-                made.action, made.facts, made.reason = "unchanged", facts, "has run, and is gone since its time ended"
-                return
-            made.action = "create"
-            self.states.note(item.key, None, asked.predicted)
-            return
-        made.repairs = repairs_of(live, body.manifest, removed | self._versions_going(item.key, live))
-        made.warnings += kept_by_former_tools(owned or live, absorbed, api_version)
-        if asked.uncertain:
-            made.verdict, made.reason = "simulated", asked.uncertain
-        self._compare(made, item, body.manifest, live, asked.predicted, absorbing=bool(absorbed))
-        if made.owner != self.bundle.name:
-            made.shares = shared_fields(asked.predicted, body.manifest, absorbed)
-            made.contested = contested_fields(live, asked.predicted, made.takes_over, absorbed)
-        if made.action != "blocked" and item.key.group_kind in self._changing_kinds:
-            made.verdict, made.reason = "simulated", f"the definition of {item.key.kind} changes with this run"
-            self._check_offline(made, body.manifest)
+            return self._plan_failure(item, source, error, attempted)
+        return item.decide("blocked", "unknown", Reason(Code.OBJECT_UNSTABLE))
 
     def _dry_run(
-        self, path: str, body: Body, live: Manifest | None, absorbed: list[Entry], *, unappliable: bool
-    ) -> tuple[Body, DryRun]:
-        """What to send, and what the server makes of it: marks whose loss alone would be a new generation stay."""
-        client = self.session.acting
-        if live and (marked := with_lingering_marks(body.manifest, live, absorbed)) is not body.manifest:
-            asked = dry_run(client, path, marked, live, absorbed, unappliable=unappliable)
-            if not differs(without_marks(live, True), without_marks(asked.predicted, True)):
-                return replace(body, manifest=marked), asked
-        return body, dry_run(client, path, body.manifest, live, absorbed, unappliable=unappliable)
+        self,
+        path: str,
+        desired: DesiredObject,
+        live: Manifest | None,
+        migrated: list[ManagedFieldsEntry],
+        needs_repair: bool,
+    ) -> tuple[DesiredObject, DryRunResult]:
+        """Dry-run the object. Keep a previous manager's annotations if removing them would be the only change."""
+        client = self._cluster.client
+        if live and (kept := preserve_tracking_annotations(desired.manifest, live, migrated)) is not desired.manifest:
+            result = dry_run_apply(client, path, kept, live, migrated, needs_repair=needs_repair)
+            if not _differs(live, result.predicted, migrating=True):
+                return replace(desired, manifest=kept), result
+        return desired, dry_run_apply(client, path, desired.manifest, live, migrated, needs_repair=needs_repair)
 
-    def _look_at(self, made: PlanItem, item: BundleObject, live: Manifest | None) -> None:
-        """Plan with reads alone: whether the object is there, and what its schema says of it."""
-        body = self._bodies.of(item, live, [])
-        self.states.know(live, body.manifest)
-        made.reason = "no right to dry-run it: this preview only reads"
-        if live is None:
-            made.action = "create"
-            self.states.note(item.key, None, body.manifest)
-        else:
-            made.owner = (live["metadata"].get("labels") or {}).get(OWNER_LABEL, "")
-            made.uid = live["metadata"]["uid"]
-        self._check_offline(made, body.manifest)
+    def _plan_create(self, item: PlanItem, resource: ApiResource, desired: Manifest, result: DryRunResult) -> PlanItem:
+        if state := self._find_expired_job(item.key, resource, desired):
+            return replace(item.decide("unchanged", "verified", Reason(Code.JOB_COMPLETED)), applied_state=state)
+        self._request.diffs.add(item.key, None, result.predicted)
+        return item.decide("create", "verified")
 
-    def _unchangeable(self, made: PlanItem, item: BundleObject, path: str, live: Manifest, refusal: ApiError) -> None:
-        """Block the object that can't be changed in place, or plan to replace it where its source asks for that."""
-        # What nobody owns keeps its value: of the new object nobody will own anything.
-        metadata = {name: value for name, value in live["metadata"].items() if name != "managedFields"}
-        body = self._bodies.of(item, {**live, "metadata": metadata}, [])
-        self._see(made, live)
-        if holder := held_by_others(self.session, self.bundle.name, made, live):
-            made.verdict, made.reason = "verified", holder
-            return
-        predicted = plan_change_in_place(self.session, path, made, body.manifest, live, refusal)
-        if predicted is not None:
-            self._note(made, item, body)
-            self.states.note(item.key, live, predicted)
-
-    def _has_run(self, item: BundleObject, resource: Resource, body: Manifest) -> AppliedFacts | None:
-        """What the inventory has of a Job that was applied just so, did its work, and that its time to live removed.
-
-        One that failed, or was deleted before it ended, has not run.
-        """
-        entry = self.session.record(self.bundle.name).inventory.entries.get(item.key)
-        if time_to_live(body) is None or entry is None or entry.facts is None:
-            return None
-        facts = entry.facts
-        if facts.body != body_hash(self.session.key, body):
-            return None
-        if not facts.completed:
-            # No run saw it end; the server may still know.
-            last = None
-            with suppress(ApiError):
-                path = path_of(resource, item.key.namespace)
-                last = last_state(self.session.acting, path, item.key.name, facts.resource_version, self.bundle.name)
-            facts = replace(facts, completed=last is not None and has_completed(last))
-        return facts if facts.completed else None
-
-    def _ending(self, item: BundleObject, live: Manifest) -> str:
-        """Why a live object will be gone soon, empty when it stays: what is applied onto it goes with it."""
-        if live["metadata"].get("deletionTimestamp"):
-            return f"is being deleted{held_by(live)}"
-        if item.key.namespace in self._ending_namespaces:
-            return f"goes with namespace {item.key.namespace}, which is being deleted"
-        if item.key.group_kind in self._ending_kinds:
-            return "goes with the definition of its kind, which is being deleted"
-        return ""
-
-    def _anew(self, made: PlanItem, item: BundleObject, path: str, live: Manifest, ending: str) -> None:
-        """Plan to make an object once the one of its name is gone: server-side apply would complete its deletion."""
-        body = self._bodies.of(item, None, [])
-        self.states.know(live, body.manifest)
-        made.action, made.verdict, made.reason = "create", "simulated", f"{ending}: made anew when it is gone"
-        made.uid = live["metadata"]["uid"]
-        self._note(made, item, body)
-        predicted = body.manifest
-        if item.key.namespace in self._ending_namespaces or item.key.group_kind in self._ending_kinds:
-            self._check_offline(made, body.manifest)
-        else:
-            rehearsal = rehearse(self.session.acting, path, body.manifest, item.key.group_kind)
-            predicted, made.warnings = rehearsal.predicted, [*made.warnings, *rehearsal.warnings]
-        self.states.note(item.key, None, predicted)
-
-    def _see(self, made: PlanItem, live: Manifest) -> None:
-        metadata = live["metadata"]
-        made.owner = (metadata.get("labels") or {}).get(OWNER_LABEL, "")
-        made.uid, made.resource_version = metadata["uid"], metadata["resourceVersion"]
-        made.fingerprint = fingerprint(self.session.key, live)
-
-    def _versions_going(self, key: ObjectKey, live: Manifest) -> set[str]:
-        """API versions of the object's managed fields that the definition of its kind loses with this run."""
-        if key.group_kind not in self._changing_kinds:
-            return set()
-        coming = {version for group, version, kind, _ in self._kinds if (group, kind) == key.group_kind}
-        owned = {entry.api_version for entry in entries_of(live)}
-        return {one for one in owned if split_api_version(one)[1] not in coming}
-
-    def _note(self, made: PlanItem, item: BundleObject, body: Body) -> None:
-        made.body = body.manifest if body.manifest != item.manifest else None
-        made.yields = body.yields
-        if body.doubt:
-            made.warnings.append(body.doubt)
+    def _plan_update(
+        self,
+        item: PlanItem,
+        desired: Manifest,
+        live: Manifest,
+        result: DryRunResult,
+        migrated: list[ManagedFieldsEntry],
+        removed_versions: set[str],
+    ) -> PlanItem:
+        repairs = find_ownership_repairs(live, desired, removed_versions | self._list_dropped_versions(item.key, live))
+        item = replace(item, verdict="verified", ownership=replace(item.ownership, repairs=repairs))
+        if result.unverified_reason:
+            item = replace(
+                item, verdict="simulated", reason=Reason(Code.PARTIAL_DRY_RUN, detail=result.unverified_reason)
+            )
+        item = self._compare(item, desired, live, result.predicted, migrating=bool(migrated))
+        if item.live.owner != self._request.name:
+            ownership = replace(
+                item.ownership,
+                shared_fields=find_shared_fields(result.predicted, desired, migrated),
+                contested_fields=find_conflicting_fields(live, result.predicted, item.ownership.takeovers, migrated),
+            )
+            item = replace(item, ownership=ownership)
+        if item.action != "blocked" and item.key.group_kind in self._changing_kinds:
+            reason = Reason(Code.CRD_CHANGING, kind=item.key.kind)
+            return self._validate_offline(item.decide(item.action, "simulated", reason), desired)
+        return item
 
     def _compare(
-        self,
-        made: PlanItem,
-        item: BundleObject,
-        body: Manifest,
-        live: Manifest,
-        predicted: Manifest,
-        *,
-        absorbing: bool = False,
-    ) -> None:
-        self._see(made, live)
-        if item.generated and made.owner != self.bundle.name:
-            made.action, made.reason = "unchanged", "exists already and stays whose it is"
-            made.absorbs, made.removes, made.takes_over, made.repairs = [], [], [], []
-            return
-        taking_over = absorbing or taken_over_halfway(live, made.owner or "")
-        if differs(without_marks(live, taking_over), without_marks(predicted, taking_over)):
-            made.action = "update"
-        elif made.owner != self.bundle.name or absorbing or made.repairs or _fields(live) != _fields(predicted):
-            made.action = "adopt"
+        self, item: PlanItem, desired: Manifest, live: Manifest, predicted: Manifest, *, migrating: bool = False
+    ) -> PlanItem:
+        """Choose between update, adopt and unchanged, unless the object has another owner."""
+        request, item = self._request, self._with_live(item, live)
+        is_ours = item.live.owner == request.name
+        if item.origin.auto_created and not is_ours:
+            ownership = OwnershipChanges(ignored_fields=item.ownership.ignored_fields)
+            return replace(item, action="unchanged", reason=Reason(Code.ALREADY_EXISTS), ownership=ownership)
+        if _differs(live, predicted, migrating=migrating or is_partially_adopted(live, item.live.owner or "")):
+            item = replace(item, action="update")
+        elif not is_ours or migrating or item.ownership.repairs or _get_own_fields(live) != _get_own_fields(predicted):
+            item = replace(item, action="adopt")
         else:
-            made.action = "unchanged"
-            made.facts = facts_of(self.session.key, predicted, body, definition_facts(self.session, item.key))
-        if made.action != "unchanged":
-            self.states.note(item.key, live, predicted)
-        if holder := held_by_others(self.session, self.bundle.name, made, live):
-            made.action, made.verdict, made.reason, made.facts = "blocked", "verified", holder, None
+            crd_revision = self._cluster.get_crd_revision(item.key.group_kind)
+            state = build_applied_state(request.hash_key, predicted, desired, crd_revision)
+            item = replace(item, action="unchanged", applied_state=state)
+        if item.action != "unchanged":
+            request.diffs.add(item.key, live, predicted)
+        if reason := find_external_owner(item, live, request.definition, request.resources):
+            return replace(item.decide("blocked", "verified", reason), applied_state=None)
+        return item
 
-    def _failed(self, made: PlanItem, item: BundleObject, error: AddonError, asked: Action) -> None:
-        """A dry run that did not work is this object's result, told apart by what it says of the object.
+    def _with_live(self, item: PlanItem, live: Manifest) -> PlanItem:
+        metadata, fingerprint = live["metadata"], compute_fingerprint(self._request.hash_key, live)
+        return replace(
+            item, live=LiveState(metadata["uid"], get_owner_label(live), metadata["resourceVersion"], fingerprint)
+        )
 
-        :param asked: what the server was asked about, ``blocked`` when no more was known than the object itself.
-        """
-        made.action, made.verdict, made.reason = "blocked", "unknown", error.message
-        if not isinstance(error, ApiError):
-            return
-        key = item.key
-        self._refusals[key] = error
-        if error.not_found_namespace:
-            if key.namespace in self._coming_namespaces:
-                self._simulate(made, item, f"namespace {key.namespace} comes with this run")
-            else:
-                made.verdict = "verified"
-                made.reason = (
-                    f"namespace {key.namespace} does not exist. Set createNamespace: true, or add it to the source"
-                )
-        elif error.forbidden:
-            made.forbidden = asked if asked != "blocked" else "update" if made.uid else "create"
-            what = "read" if error.method == "GET" else "dry-run"
-            made.reason = f"no right to {what} it: {error.message}. {self._right_hint}"
-        elif error.terminating_namespace:
-            if key.namespace in self._coming_namespaces:
-                self._simulate(made, item, f"namespace {key.namespace} is being deleted, and made anew with this run")
-            else:
-                made.reason = f"namespace {key.namespace} is being deleted{self._held(key.namespace)}"
-                made.reason += ". Nothing here makes it anew: wait until it is gone, then create it"
-        elif webhooks := self._in_the_way.of(error):
-            self._simulate(
-                made, item, f"{webhooks.key} refuses it while nobody answers, and {webhooks.what} with this run"
+    # Special cases
+
+    def _plan_read_only(self, item: PlanItem, source: BundleObject, live: Manifest | None) -> PlanItem:
+        desired, reason = self._desired.build(source, live, []).manifest, Reason(Code.READ_ONLY_PREVIEW)
+        if live is None:
+            self._request.diffs.add(item.key, None, desired)
+            return self._validate_offline(item.decide("create", "unknown", reason), desired)
+        item = replace(item, live=LiveState(live["metadata"]["uid"], get_owner_label(live)))
+        return self._validate_offline(item.decide("blocked", "unknown", reason), desired)
+
+    def _plan_immutable(
+        self, item: PlanItem, source: BundleObject, path: str, live: Manifest, error: ApiError
+    ) -> PlanItem:
+        request, item = self._request, self._with_live(item, live)
+        if reason := find_external_owner(item, live, request.definition, request.resources):
+            return item.decide("blocked", "verified", reason)
+        # A recreated object has no field managers, so ignored fields must be sent with their live values.
+        metadata = {name: value for name, value in live["metadata"].items() if name != "managedFields"}
+        desired = self._desired.build(source, {**live, "metadata": metadata}, [])
+        item, predicted = plan_immutable_change(self._cluster, path, item, desired.manifest, live, error)
+        if predicted is None:
+            return item
+        request.diffs.add(item.key, live, predicted)
+        return _with_desired(item, source, desired)
+
+    def _find_termination(self, key: ObjectKey, live: Manifest) -> Reason | None:
+        if live["metadata"].get("deletionTimestamp"):
+            return Reason(Code.OBJECT_TERMINATING, object="the object", blockers=format_deletion_blockers_suffix(live))
+        if key.namespace in self._terminating_namespaces:
+            return Reason(Code.OBJECT_TERMINATING, object=f"namespace {key.namespace}", blockers="")
+        if key.group_kind in self._terminating_kinds:
+            return Reason(Code.OBJECT_TERMINATING, object=f"the CRD of {key.kind}", blockers="")
+        return None
+
+    def _plan_after_termination(self, item: PlanItem, source: BundleObject, path: str, reason: Reason) -> PlanItem:
+        """Create the object after its deletion has finished. Anything applied earlier would be deleted with it."""
+        key, desired = item.key, self._desired.build(source, None, [])
+        item = _with_desired(item.decide("create", "simulated", reason), source, desired)
+        if key.namespace in self._terminating_namespaces or key.group_kind in self._terminating_kinds:
+            self._request.diffs.add(key, None, desired.manifest)
+            return self._validate_offline(item, desired.manifest)
+        result = dry_run_recreate(self._cluster.client, path, desired.manifest, key.group_kind)
+        self._request.diffs.add(key, None, result.predicted)
+        return item.warn(*result.warnings)
+
+    def _find_expired_job(self, key: ObjectKey, resource: ApiResource, desired: Manifest) -> AppliedState | None:
+        """Return the inventory data of a Job with the same spec that completed and was deleted after its TTL."""
+        request = self._request
+        entry = request.resource.inventory.entries.get(key)
+        state = entry.applied_state if entry and get_job_ttl(desired) is not None else None
+        if state is None or state.desired_hash != hash_desired_object(request.hash_key, desired):
+            return None
+        if state.completed:
+            return state
+        # No run recorded that the Job finished, but the API server's watch cache may still have the Job's last state.
+        with suppress(ApiError):
+            path = build_api_path(resource, key.namespace)
+            last = find_deleted_object(self._cluster.client, path, key.name, state.resource_version, request.name)
+            if last and is_job_complete(last):
+                return replace(state, completed=True)
+        return None
+
+    def _list_dropped_versions(self, key: ObjectKey, live: Manifest) -> set[str]:
+        """List the API versions in the object's managedFields that this run removes from the CRD."""
+        if key.group_kind not in self._changing_kinds:
+            return set()
+        served = {version for group, version, kind, _ in self._upcoming_kinds if (group, kind) == key.group_kind}
+        used = {entry.api_version for entry in get_managed_fields(live)}
+        return {api_version for api_version in used if split_api_version(api_version)[1] not in served}
+
+    # Failed dry runs and simulation
+
+    def _plan_failure(
+        self, item: PlanItem, source: BundleObject, error: AddonError, attempted: Action | None = None
+    ) -> PlanItem:
+        """Turn a failed request into the object's verdict."""
+        if isinstance(error, ApiError):
+            self._rejections[item.key] = error
+            try:
+                return self._plan_rejection(item, source, error, attempted)
+            except AddonError as second_error:
+                error = second_error
+        return item.decide("blocked", "unknown", Reason(Code.CHECK_FAILED, error=error.message))
+
+    def _plan_rejection(
+        self, item: PlanItem, source: BundleObject, error: ApiError, attempted: Action | None
+    ) -> PlanItem:
+        namespace = item.key.namespace
+        if (error.missing_namespace or error.is_namespace_terminating) and namespace in self._upcoming_namespaces:
+            return self._simulate(item, source, Reason(Code.NAMESPACE_PENDING, namespace=namespace))
+        if error.missing_namespace:
+            return item.decide("blocked", "verified", Reason(Code.NAMESPACE_NOT_FOUND, namespace=namespace))
+        if error.is_forbidden:
+            verb = "read" if error.method == "GET" else "dry-run"
+            account = self._cluster.client.impersonate or "your user, or set addon_impersonate"
+            blockers = Blockers(forbidden_action=attempted or ("update" if item.live.uid else "create"))
+            reason = Reason(Code.FORBIDDEN, verb=verb, error=error.message, account=account)
+            return replace(item.decide("blocked", "unknown", reason), blockers=blockers)
+        if error.is_namespace_terminating:
+            reason = Reason(
+                Code.NAMESPACE_TERMINATING, namespace=namespace, blockers=self._describe_blockers(namespace)
             )
-            made.in_the_way = webhooks.key
-        elif not error.retryable and key.group_kind in self._changing_kinds:
-            # The schema that refuses it is not the one that it will meet.
-            self._simulate(made, item, f"the definition of {key.kind} changes with this run")
-        elif error.is_final:
-            made.verdict, made.reason = "verified", f"the API server refuses it: {error.message}"
+            return item.decide("blocked", "unknown", reason)
+        if webhook := self._webhooks.find(error):
+            item = self._simulate(item, source, Reason(Code.WEBHOOK_PENDING, object=webhook))
+            return replace(item, blockers=Blockers(webhook=webhook))
+        if not error.is_retryable and item.key.group_kind in self._changing_kinds:
+            # The old schema rejected the object, but the sync applies the object under the new schema.
+            return self._simulate(item, source, Reason(Code.CRD_CHANGING, kind=item.key.kind))
+        if error.is_permanent:
+            return item.decide("blocked", "verified", Reason(Code.REJECTED, error=error.message))
+        return item.decide("blocked", "unknown", Reason(Code.CHECK_FAILED, error=error.message))
 
-    def _held(self, namespace: str) -> str:
-        """What holds a namespace that is being deleted, in brackets, as far as it may be read."""
+    def _describe_blockers(self, namespace: str) -> str:
         with suppress(ClusterError):
-            live = self.session.acting.find(f"/api/v1/namespaces/{namespace}")
-            return held_by(live) if live else ""
+            return format_deletion_blockers_suffix(live) if (live := self._cluster.get_namespace(namespace)) else ""
         return ""
 
-    @property
-    def _right_hint(self) -> str:
-        if self.session.info.options.impersonate:
-            return "Grant that right to the account in addon_impersonate"
-        return "Grant that right, or act as an account that has it with addon_impersonate"
+    def _simulate_rejected(self, items: dict[ObjectKey, PlanItem]) -> dict[ObjectKey, PlanItem]:
+        """Simulate the objects that were rejected only because of a prerequisite that this run applies first."""
+        rejected = [s for s in self._sources if s.key in self._rejections and items[s.key].action == "blocked"]
+        if not rejected:
+            return {}
+        pending = self._list_changing(items.values()) | {hook.key for hook in self._pre_hooks}
+        graph = ObjectGraph.from_manifests(source.manifest for source in self._upcoming)
+        simulated = {}
+        for source in rejected:
+            item, error = items[source.key], self._rejections[source.key]
+            webhook = self._find_webhook_configuration(error.webhook_name)
+            missing = find_missing_prerequisite(error, graph.get_edges_within(webhook or item.key, pending))
+            if missing is None:
+                continue
+            if webhook and not item.live.uid and (_is_container(source) or graph.has_dependency(missing, item.key)):
+                # The webhook's backend needs this object, so neither can be created first.
+                continue
+            with suppress(ClusterError):
+                item = self._simulate(item, source, Reason(Code.PREREQUISITE_PENDING, object=missing))
+                simulated[item.key] = replace(
+                    item, blockers=replace(item.blockers, webhook=missing if webhook else None)
+                )
+        return simulated
+
+    def _find_webhook_configuration(self, name: str) -> ObjectKey | None:
+        for source in self._upcoming if name else ():
+            is_configuration = source.key.group_kind in WEBHOOK_CONFIGURATION_KINDS
+            if is_configuration and any(w.get("name") == name for w in as_dict_list(source.manifest.get("webhooks"))):
+                return source.key
+        return None
+
+    def _simulate(self, item: PlanItem, source: BundleObject, reason: Reason) -> PlanItem:
+        """Plan without a dry run. The object may already exist in an older version of its kind."""
+        key, api_version = item.key, source.manifest["apiVersion"]
+        live = self._cluster.get(key)
+        same_version = live is not None and live["apiVersion"] == api_version
+        migrated = find_entries_to_migrate(self._cluster, key, live, api_version) if live and same_version else []
+        desired = self._desired.build(source, live, migrated)
+        item = _with_desired(item, source, desired)
+        if live is None:
+            self._request.diffs.add(key, None, desired.manifest)
+            return self._validate_offline(item.decide("create", "simulated", reason), desired.manifest)
+        ownership = replace(
+            item.ownership,
+            migrated_managers=sorted({entry.manager for entry in migrated}),
+            removed_fields=estimate_removed_fields(live, desired.manifest, migrated),
+        )
+        item = replace(item, ownership=ownership).warn(*list_unmigrated_warnings(live, migrated, api_version))
+        item = self._compare(item, desired.manifest, live, merge_into_live(live, desired.manifest))
+        if item.action == "blocked":
+            return item
+        # Only a dry run can prove that an object is unchanged, or that adopting it changes nothing.
+        action: Action = "update" if item.action == "adopt" and item.is_unowned else item.action
+        item = replace(
+            item.decide("adopt" if action == "unchanged" else action, "simulated", reason), applied_state=None
+        )
+        return self._validate_offline(item, desired.manifest)
+
+    def _validate_offline(self, item: PlanItem, desired: Manifest) -> PlanItem:
+        if errors := self._schemas.validate(desired):
+            reason = Reason(Code.SCHEMA_VIOLATION, error=format_list(errors, 3))
+            return replace(item, action="blocked", reason=reason, notes=list(filter(None, [item.reason])))
+        return item if self._schemas.has_schema(desired) else replace(item, notes=[Reason(Code.NO_SCHEMA)])
 
 
-def _holds_others(item: BundleObject) -> bool:
-    """Whether other objects live in it, or are of the kind that it defines."""
-    return is_definition(item.manifest) or item.key.group_kind == ("", "Namespace")
+def _with_dry_run(item: PlanItem, result: DryRunResult, migrated: list[ManagedFieldsEntry]) -> PlanItem:
+    ownership = OwnershipChanges(
+        takeovers=result.takeovers,
+        removed_fields=result.removed_fields,
+        migrated_managers=sorted({entry.manager for entry in migrated}),
+    )
+    request = ApplyRequest(intermediate=result.intermediate, cleared_fields=result.cleared_fields)
+    return replace(item, ownership=ownership, request=request, warnings=result.warnings)
 
 
-def _undecided(item: BundleObject) -> PlanItem:
-    asked = adoption_asked(item.manifest)
-    return PlanItem(
-        item.key, item.version, "blocked", "unknown", source=item.source, generated=item.generated, adoption_asked=asked
+def _with_desired(item: PlanItem, source: BundleObject, desired: DesiredObject) -> PlanItem:
+    request = replace(item.request, desired=desired.manifest if desired.manifest != source.manifest else None)
+    ownership = replace(item.ownership, ignored_fields=desired.ignored_fields)
+    return replace(item, request=request, ownership=ownership).warn(*filter(None, [desired.warning]))
+
+
+def _warn_about_regeneration(items: list[PlanItem]) -> dict[ObjectKey, PlanItem]:
+    """Warn if only some objects get new generated values, because related values may no longer match."""
+    existing = next((item.key for item in items if item.live.uid and item.action != "create"), None)
+    warning = f"gets newly generated values while {existing} keeps its old ones; check that the values still match"
+    return {item.key: item.warn(warning) for item in items if existing and item.action == "create"}
+
+
+def _is_container(source: BundleObject) -> bool:
+    return is_crd(source.manifest) or source.key.group_kind == _NAMESPACE
+
+
+def _list_kinds(sources: Iterable[BundleObject]) -> set[GroupKind]:
+    return {(group, kind) for group, _version, kind, _ in list_provided_kinds(source.manifest for source in sources)}
+
+
+def _differs(live: Manifest, predicted: Manifest, *, migrating: bool) -> bool:
+    return has_diff(
+        strip_previous_manager_metadata(live, migrating), strip_previous_manager_metadata(predicted, migrating)
     )
 
 
-def _fields(manifest: Manifest) -> object:
-    entry = own_entry(manifest["metadata"])
+def _get_own_fields(manifest: Manifest) -> object:
+    entry = find_own_apply_entry(manifest["metadata"])
     return entry and (entry.get("apiVersion"), entry.get("fieldsV1"))

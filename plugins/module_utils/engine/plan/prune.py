@@ -1,287 +1,203 @@
-"""Plans what left the source: objects that the inventory has and the bundle has not are pruned, or kept and why.
+"""Plan the objects that are in the inventory but no longer in the source. `engine/prune/filters.py` has the guards.
 
-When the record was lost, the label on the objects tells what the inventory would: they are kept, and remembered again.
-In an uninstall everything left the source, and neither ``prune`` nor ``maxDelete`` has a say.
+In an uninstall, every object is stale, and `prune` and `maxDelete` do not apply.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-from functools import cached_property
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
 
-from ...addon.bundle import Bundle
-from ...addon.definition import Definition
 from ...addon.inventory import Inventory, InventoryEntry
-from ...addon.plan import PlanItem
+from ...addon.plan import LiveState, ObjectReason, Plan, PlanItem
 from ...common.errors import ClusterError
 from ...common.names import OWNER_LABEL
-from ...k8s.api.discovery import Resource, path_of
+from ...common.reasons import Code, Reason
+from ...k8s.api.discovery import Discovery
 from ...k8s.api.snapshot import ObjectMetadata, Snapshot
-from ...k8s.manifest.annotations import keep_reason
-from ...k8s.manifest.objects import Manifest, ObjectKey
-from ...k8s.manifest.status import held_by
-from ...k8s.ssa.ownership import fingerprint, own_entry
-from ..prune.cascade import TakenAlong, may_take_along
-from ..prune.filters import cascade_of, no_longer_ours, obstacle_in_itself
-from ..run.context import Session
-from .diffs import States
-
-# A mass deletion is refused unless the definition allows it: more than this many, and more than half of the inventory.
-_MASS_DELETION = 10
-
-
-@dataclass
-class Left:
-    """What one add-on does not have in its source any more.
-
-    ``gone`` are the inventory entries whose object does not exist, or is not this add-on's, any more; ``notes`` say why
-    where that is no matter of course. ``unknown`` tells, after the record was lost, of which kinds there may be objects
-    of it that could not be looked for, and why.
-    """
-
-    items: list[PlanItem] = field(default_factory=list)
-    gone: list[ObjectKey] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)
-    unknown: list[str] = field(default_factory=list)
+from ...k8s.manifest.objects import ObjectKey
+from ...k8s.manifest.status import format_deletion_blockers_suffix
+from ...k8s.ssa.ownership import compute_fingerprint, find_own_apply_entry
+from ..prune.cascade import CascadeChecker, may_own_protected_objects
+from ..prune.filters import (
+    DeletionCandidate,
+    check_deletion_limit,
+    find_identity_mismatch,
+    find_ownership_loss,
+    find_retention_reason,
+    get_propagation_policy,
+)
+from .inputs import PlanRequest
 
 
-@dataclass
-class LeftPlanner:
-    """Plans what one add-on does not have in its source any more.
+def plan_stale_objects(plan: Plan, request: PlanRequest) -> Plan:
+    """Add a prune or keep item for each stale object, and list the inventory entries whose objects are gone."""
+    resource, bundle = request.resource, request.bundle
+    if resource.is_new and not bundle.footprint.objects:
+        return _recover_lost_inventory(plan, request)
+    # An uninstall also covers the objects of the saved revision, in case the inventory lost them.
+    saved = {entry.key: InventoryEntry(entry.key, entry.version, "pending") for entry in bundle.footprint.objects}
+    inventory = Inventory(saved | resource.inventory.entries)
+    entries = inventory.find_stale_entries(bundle.get_object_keys())
+    if not entries:
+        return plan
+    kinds = {key.group_kind for key in inventory.entries}
+    snapshot = request.cluster.take_snapshot(kinds) if request.is_replan else request.get_shared_snapshot(kinds)
+    results = request.cluster.map_parallel(partial(_plan_entry, request, snapshot, _list_uids(plan)), entries)
 
-    :param states: gets what is to be deleted.
-    :param open_render: why what the bundle lacks may be in the source all the same, empty when it is not.
-    :param fresh: whether the cluster is looked at anew.
-    :param left_out: an object of the bundle that this run can't apply, if there is one: nothing is pruned then.
-    """
+    items = [result for result in results if isinstance(result, PlanItem)]
+    items = _keep_if_prune_is_off(plan, request, items)
+    items = _keep_owners_of_data(request, items)
+    items = _enforce_deletion_limit(request, items)
+    items = request.cluster.map_parallel(partial(_read_for_diff, request), items)
+    planned = {item.key for item in items}
+    return replace(
+        plan,
+        items=[*plan.items, *items],
+        missing_objects=[entry.key for entry in entries if entry.key not in planned],
+        released=[result for result in results if isinstance(result, ObjectReason)],
+    )
 
-    session: Session
-    bundle: Bundle
-    states: States
-    open_render: str
-    fresh: bool
-    left_out: ObjectKey | None = None
-    _deleting: dict[ObjectKey, str] = field(default_factory=dict)
 
-    @cached_property
-    def definition(self) -> Definition:
-        return self.session.directory.definition(self.bundle.name).definition
+def _list_uids(plan: Plan) -> set[str]:
+    """List the UIDs of the desired objects. Two API groups can serve the same object under different keys."""
+    return {item.live.uid for item in plan.items if item.live.uid}
 
-    @property
-    def uninstalls(self) -> bool:
-        return self.bundle.name in self.session.info.uninstalls
 
-    @cached_property
-    def inventory(self) -> Inventory:
-        """The record's; in an uninstall with what was saved of the applied version, in case the record forgot it."""
-        saved = {one.key: InventoryEntry(one.key, one.version, "pending") for one in self.bundle.footprint.objects}
-        return Inventory(saved | self.session.record(self.bundle.name).inventory.entries)
-
-    @cached_property
-    def snapshot(self) -> Snapshot:
-        kinds = {key.group_kind for key in self.inventory.entries}
-        return self.session.fresh_snapshot(kinds) if self.fresh else self.session.snapshot(kinds)
-
-    def left(self, present: set[str]) -> Left:
-        """Items for what the inventory has and the source has not.
-
-        :param present: uids of objects that the source has. One object can be served in two API groups (observed), so
-            that an entry of the old group is no object of its own.
-        """
-        record = self.session.record(self.bundle.name)
-        if record.fresh and not self.bundle.footprint.objects:
-            return self._forgotten(present)
-        left, found = self.inventory.left_source(self.bundle.keys()), Left()
-        if not left:
-            return found
-        snapshot = self.snapshot
-        judged = self.session.each(lambda entry: self._left(entry, snapshot, present), left)
-        for entry, item in zip(left, judged, strict=True):
-            if isinstance(item, PlanItem):
-                found.items.append(item)
-                continue
-            found.gone.append(entry.key)
-            if item:
-                found.notes.append(f"{entry.key}: {item}")
-        self._keep_owners(found.items)
-        if not self.uninstalls:
-            self._guard(found.items, len(record.inventory.entries))
-        for item in found.items:
-            item.action = "keep" if item.reason else "prune"
-            if item.action == "prune":
-                item.cascade = cascade_of(item.key)
-                item.reason = self._deleting.get(item.key, "")
-        # What is kept shows nothing; but what a kept Secret holds may stand in another object's difference.
-        shown = (item for item in found.items if item.action == "prune" or item.key.group_kind == ("", "Secret"))
-        self.session.each(self._look_at, shown)
-        return found
-
-    def _forgotten(self, present: set[str]) -> Left:
-        """Objects that carry the add-on's label, were applied by it, and are in no record and not in the source."""
-        snapshot = self._everything()
-        rendered, seen = set(self.bundle.keys()), set(present)
-        items = []
-        for key, metadata in sorted(snapshot.objects.items()):
-            # Controllers copy labels to what they make, and one object may be found in two API groups.
-            if (
-                metadata.labels.get(OWNER_LABEL) != self.bundle.name
-                or own_entry({"managedFields": metadata.managed_fields}) is None
-                or key in rendered
-                or metadata.uid in seen
-            ):
-                continue
-            seen.add(metadata.uid)
-            made = PlanItem(key, self._version(key), "keep", "verified", uid=metadata.uid, owner=self.bundle.name)
-            made.reason = keep_reason(key, metadata.labels, metadata.annotations, metadata.owner_references)
-            made.kept_as = "retained" if made.reason else "stale"
-            made.reason = made.reason or "is not in the source, and the record that knew it is lost: kept in this run"
-            items.append(made)
-        return Left(items, unknown=self._unknown(snapshot))
-
-    def _everything(self) -> Snapshot:
-        """What is labelled, of all kinds that can be applied: a list per kind, once for all add-ons of the run.
-
-        Only where there is something to find it is read again for a plan that is made anew.
-        """
-        kinds = {(one.group, one.kind) for one in self.session.discovery.resources if {"list", "patch"} <= {*one.verbs}}
-        shared = self.session.snapshot(kinds)
-        labelled = any(one.labels.get(OWNER_LABEL) == self.bundle.name for one in shared.objects.values())
-        return self.session.fresh_snapshot(kinds) if self.fresh and (labelled or shared.incomplete) else shared
-
-    def _unknown(self, snapshot: Snapshot) -> list[str]:
-        """Of which kinds there may be more objects, and why."""
-        groups = sorted({one.rpartition("/")[0] for one in self.session.discovery.stale})
-        kinds = sorted(
-            (f"{kind}.{group}" if group else kind, reason)
-            for (group, kind), reason in snapshot.unlisted().items()
-            # A kind that can't be listed at all is none of those that were asked for, and of a stale group all are.
-            if group not in groups and (group, kind) not in snapshot.complete and "list" in self._verbs(group, kind)
-        )
-        return [f"API group {group} (does not answer)" for group in groups] + [f"{kind} ({why})" for kind, why in kinds]
-
-    def _verbs(self, group: str, kind: str) -> tuple[str, ...]:
-        resource = self.session.discovery.preferred(group, kind)
-        return resource.verbs if resource else ()
-
-    def _version(self, key: ObjectKey) -> str:
-        resource = self.session.discovery.preferred(key.group, key.kind)
-        return resource.version if resource else ""
-
-    def _keep_owners(self, items: list[PlanItem]) -> None:
-        """Keep what data would go with."""
-        leaving = [item for item in items if not item.reason]
-        try:
-            taken_along = TakenAlong(self.session)
-            reasons = taken_along.by_uid([(item.key, item.uid) for item in leaving])
-        except ClusterError as error:
-            for item in leaving:
-                if may_take_along(item.key):
-                    item.verdict = "unknown"
-                    item.reason = f"it is not known whether data would go with it: {error.message}"
-            return
-        for item in leaving[:1]:
-            item.warnings += taken_along.warnings
-        for item in leaving:
-            if reason := reasons.get(item.uid):
-                item.reason, item.kept_as = reason, "retained"
-
-    def _left(self, entry: InventoryEntry, snapshot: Snapshot, present: set[str]) -> PlanItem | str:
-        """The item of an object that left the source, with a reason when it stays.
-
-        What is gone, or is not this add-on's any more, has none: then a note on it, empty for a matter of course.
-        """
-        made = PlanItem(entry.key, entry.version, "keep", "verified", uid=entry.uid)
-        try:
-            metadata = self._metadata(entry, snapshot)
-        except ClusterError as error:
-            made.verdict, made.reason = "unknown", error.message
-            return made
-        if metadata is None:
-            return "" if self._resource(entry.key, entry.version) else "its kind is not served any more"
-        if metadata.uid in present:
-            return ""
-        if note := no_longer_ours(self.bundle.name, metadata, entry.uid):
-            return note
-        made.owner = self.bundle.name
-        made.resource_version = metadata.resource_version
-        try:
-            reason = self._keep_reason(entry, metadata)
-        except ClusterError as error:
-            made.verdict, made.reason = "unknown", error.message
-            return made
-        if reason:
-            made.reason, made.kept_as = reason, "retained"
-        elif entry.uid and entry.uid != metadata.uid:
-            made.reason = "was deleted and made again by somebody else"
-        elif not entry.uid and own_entry({"managedFields": metadata.managed_fields}) is None:
-            # A run that was killed left no uid behind; then our own apply has to show in the object.
-            made.reason = "was never applied by this add-on"
-        elif not self.uninstalls:
-            made.reason = self._why_not_pruned()
-        made.uid = metadata.uid
-        if metadata.deletion_timestamp:
-            held = held_by({"metadata": {"finalizers": metadata.finalizers}})
-            self._deleting[made.key] = f"is being deleted already{held}"
-        return made
-
-    def _why_not_pruned(self) -> str:
-        if self.open_render:
-            return f"may be in the source all the same: {self.open_render}"
-        if not self.definition.prune:
-            return "left the source; prune is off"
-        return f"left the source; stays until {self.left_out} can be applied" if self.left_out else ""
-
-    def _keep_reason(self, entry: InventoryEntry, metadata: ObjectMetadata) -> str:
-        def read() -> Manifest | None:
-            resource = self._resource(entry.key, entry.version)
-            if resource is None:
-                return None
-            return self.session.acting.find(path_of(resource, entry.key.namespace, entry.key.name))
-
-        return obstacle_in_itself(entry.key, metadata, cascade_of(entry.key), read)
-
-    def _metadata(self, entry: InventoryEntry, snapshot: Snapshot) -> ObjectMetadata | None:
-        key = entry.key
-        known = snapshot.objects.get(key)
-        if known:
-            return known
-        resource = self._resource(key, entry.version)
-        if resource is None:
-            if self.session.discovery.group_is_stale(key.group):
-                raise ClusterError(f"API group {key.group} does not answer, so it is not known whether this exists")
+def _plan_entry(
+    request: PlanRequest, snapshot: Snapshot, desired_uids: set[str], entry: InventoryEntry
+) -> PlanItem | ObjectReason | None:
+    """Return a plan item, the reason to drop the entry from the inventory, or None if there is nothing to prune."""
+    key, cluster = entry.key, request.cluster
+    item = PlanItem(key, entry.version, "prune", "verified", live=LiveState(entry.uid))
+    try:
+        metadata = snapshot.objects.get(key)
+        if metadata is None and cluster.find_path(key, entry.version) is None:
+            if cluster.discovery.is_group_stale(key.group):
+                return item.decide("keep", "unknown", Reason(Code.API_GROUP_UNAVAILABLE, group=key.group))
+            return ObjectReason(key, Reason(Code.KIND_NOT_SERVED))
+        if metadata is None and (live := cluster.get(key, entry.version)):
+            metadata = ObjectMetadata.from_manifest(key.group, key.kind, live)
+        if metadata is None or metadata.uid in desired_uids:
             return None
-        live = self.session.acting.find(path_of(resource, key.namespace, key.name))
-        return ObjectMetadata.of(key.group, key.kind, live) if live else None
+        if reason := find_ownership_loss(request.name, metadata, entry.uid):
+            return ObjectReason(key, reason)
+        item = replace(item, live=LiveState(entry.uid, request.name, metadata.resource_version))
+        retained = find_retention_reason(
+            DeletionCandidate(key, metadata, get_propagation_policy(key), partial(cluster.get, key, entry.version))
+        )
+    except ClusterError as error:
+        return item.decide("keep", "unknown", Reason(Code.CHECK_FAILED, error=error.message))
+    item = replace(item, live=replace(item.live, uid=metadata.uid))
+    if retained:
+        return _retain(item, retained)
+    if reason := find_identity_mismatch(metadata, entry.uid):
+        return item.decide("keep", "verified", reason)
+    if metadata.deletion_timestamp:
+        blockers = format_deletion_blockers_suffix({"metadata": {"finalizers": metadata.finalizers}})
+        return item.decide("prune", "verified", Reason(Code.ALREADY_DELETING, blockers=blockers))
+    return item
 
-    def _resource(self, key: ObjectKey, version: str) -> Resource | None:
-        return self.session.discovery.nearest(key.group, version, key.kind)
 
-    def _guard(self, items: list[PlanItem], size: int) -> None:
-        """Stop a mass deletion: an empty render, or more than the definition allows."""
-        leaving = [item for item in items if not item.reason and item.key not in self._deleting]
-        reason = ""
-        limit = self.definition.max_delete
-        if leaving and limit is None and all(item.generated for item in self.bundle.objects):
-            reason = (
-                "the source renders nothing, and an empty render never prunes by itself. "
-                f"Set maxDelete to at least {len(leaving)} to delete what it had"
-            )
-        elif limit is not None and len(leaving) > limit:
-            reason = f"{len(leaving)} objects would be pruned, maxDelete is {limit}"
-        elif limit is None and len(leaving) > _MASS_DELETION and len(leaving) * 2 > size:
-            reason = f"{len(leaving)} of {size} objects would be pruned. Set maxDelete to allow that"
-        for item in leaving:
-            item.reason = reason
+def _retain(item: PlanItem, reason: Reason) -> PlanItem:
+    return replace(item.decide("keep", "verified", reason), kept_state="retained")
 
-    def _look_at(self, made: PlanItem) -> None:
-        resource = self._resource(made.key, made.version)
-        try:
-            live = resource and self.session.acting.find(path_of(resource, made.key.namespace, made.key.name))
-        except ClusterError:
-            # The deletion looks at it once more; here it would only have been shown.
-            return
-        if live and made.action == "prune":
-            made.fingerprint = fingerprint(self.session.key, live)
-            self.states.note(made.key, live, None)
-        else:
-            self.states.know(live or None)
+
+def _keep_all(items: list[PlanItem], reason: Reason | None) -> list[PlanItem]:
+    return [item.decide("keep", item.verdict, reason) if reason and item.action == "prune" else item for item in items]
+
+
+def _keep_if_prune_is_off(plan: Plan, request: PlanRequest, items: list[PlanItem]) -> list[PlanItem]:
+    if request.is_uninstall:
+        return items
+    if request.provisional_reason:
+        return _keep_all(items, Reason(Code.RENDER_INCOMPLETE, detail=request.provisional_reason))
+    if not request.definition.prune:
+        return _keep_all(items, Reason(Code.PRUNE_DISABLED))
+    skipped = next((item.key for item in plan.items if item.is_skipped), None)
+    return _keep_all(items, Reason(Code.PRUNE_DEFERRED, object=skipped) if skipped else None)
+
+
+def _keep_owners_of_data(request: PlanRequest, items: list[PlanItem]) -> list[PlanItem]:
+    pruned = [item for item in items if item.action == "prune"]
+    checker = CascadeChecker(request.cluster)
+    try:
+        blockers = checker.find_blockers([(item.key, item.live.uid) for item in pruned])
+    except ClusterError as error:
+        reason = Reason(Code.CASCADE_UNKNOWN, error=error.message)
+        changed = [item.decide("keep", "unknown", reason) for item in pruned if may_own_protected_objects(item.key)]
+    else:
+        pruned = [item.warn(*checker.warnings) for item in pruned[:1]] + pruned[1:]
+        changed = [_retain(item, blockers[item.live.uid]) if item.live.uid in blockers else item for item in pruned]
+    return _merge(items, changed)
+
+
+def _enforce_deletion_limit(request: PlanRequest, items: list[PlanItem]) -> list[PlanItem]:
+    if request.is_uninstall:
+        return items
+    counted = [item for item in items if item.action == "prune" and item.code is not Code.ALREADY_DELETING]
+    reason = check_deletion_limit(
+        len(counted),
+        len(request.resource.inventory.entries),
+        request.definition.max_delete,
+        empty_render=all(source.auto_created for source in request.bundle.objects),
+    )
+    return _merge(items, _keep_all(counted, reason))
+
+
+def _merge(items: list[PlanItem], changed: list[PlanItem]) -> list[PlanItem]:
+    return list({item.key: item for item in (*items, *changed)}.values())
+
+
+def _read_for_diff(request: PlanRequest, item: PlanItem) -> PlanItem:
+    """Read a pruned object for its diff. A kept Secret is read too, so that its values can be redacted."""
+    live = None
+    if item.action == "prune" or item.key.group_kind == ("", "Secret"):
+        # The pruner reads the object again before it deletes it, so a failure here only loses the diff.
+        with suppress(ClusterError):
+            live = request.cluster.get(item.key, item.version)
+    if item.action != "prune":
+        return item
+    if live:
+        request.diffs.add(item.key, live, None)
+        item = replace(item, live=replace(item.live, fingerprint=compute_fingerprint(request.hash_key, live)))
+    return replace(item, propagation_policy=get_propagation_policy(item.key))
+
+
+def _recover_lost_inventory(plan: Plan, request: PlanRequest) -> Plan:
+    """Find the objects that the add-on applied before its Addon resource was lost, and keep them."""
+    discovery = request.cluster.discovery
+    kinds = {(api.group, api.kind) for api in discovery.resources if {"list", "patch"} <= set(api.verbs)}
+    snapshot = request.get_shared_snapshot(kinds)
+    if request.is_replan and (snapshot.list_errors or _list_labeled(snapshot, request.name)):
+        snapshot = request.cluster.take_snapshot(kinds)
+    rendered, seen_uids = request.bundle.get_object_keys(), _list_uids(plan)
+    items = []
+    for key, metadata in _list_labeled(snapshot, request.name):
+        # Controllers copy labels to the objects that they create, so the label alone is not proof.
+        was_applied = find_own_apply_entry({"managedFields": metadata.managed_fields})
+        if not was_applied or key in rendered or metadata.uid in seen_uids:
+            continue
+        seen_uids.add(metadata.uid)
+        api = discovery.find_preferred(key.group, key.kind)
+        live = LiveState(metadata.uid, request.name)
+        item = PlanItem(key, api.version if api else "", "keep", "verified", Reason(Code.INVENTORY_LOST), live=live)
+        retained = find_retention_reason(DeletionCandidate(key, metadata, "Orphan", lambda: None))
+        items.append(_retain(item, retained) if retained else item)
+    return replace(plan, items=[*plan.items, *items], unlisted_kinds=_describe_unlisted_kinds(discovery, snapshot))
+
+
+def _list_labeled(snapshot: Snapshot, addon: str) -> list[tuple[ObjectKey, ObjectMetadata]]:
+    return sorted(pair for pair in snapshot.objects.items() if pair[1].labels.get(OWNER_LABEL) == addon)
+
+
+def _describe_unlisted_kinds(discovery: Discovery, snapshot: Snapshot) -> list[str]:
+    groups = sorted({group_version.rpartition("/")[0] for group_version in discovery.stale_group_versions})
+    kinds = sorted(
+        f"{kind}{'.' if group else ''}{group} ({error})"
+        for (group, kind), error in snapshot.get_unlisted_kinds().items()
+        if group not in groups and (group, kind) not in snapshot.listed_kinds
+        if (api := discovery.find_preferred(group, kind)) and "list" in api.verbs
+    )
+    return [*(f"API group {group} (unavailable)" for group in groups), *kinds]

@@ -1,147 +1,121 @@
-"""What becomes of an object that the server does not let change: it stays as it is, or is deleted and made anew.
+"""Plan changes to immutable fields.
 
-The latter only where the source asks for it on the object itself, and where nothing goes with it that nobody can bring
-back. Before that the server is asked whether it would take the new object: a wrong manifest must not cost the old one.
+The object is recreated only if it has the replace annotation and deleting it loses no data. If the object cannot be
+recreated, the sync skips the object and its dependents. The new object is dry-run first, so that an invalid manifest
+never causes the old object to be deleted.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from dataclasses import replace
 
-from ...addon.plan import APPLIES, Cascade, PlanItem
+from ...addon.plan import APPLY_ACTIONS, Blockers, Plan, PlanItem, PropagationPolicy
+from ...common.dag import find_reachable
 from ...common.errors import ClusterError
-from ...common.names import PROTECTED_KINDS, REPLACE_ANNOTATION
+from ...common.names import PROTECTED_KINDS
+from ...common.reasons import Code, Reason
+from ...k8s.api.cluster import Cluster
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.annotations import may_take_volumes
-from ...k8s.manifest.graph import ObjectOrder
-from ...k8s.manifest.objects import Manifest, ObjectKey, key_of, mapping_of
-from ...k8s.ssa.dry_run import Rehearsal, rehearse
-from ..prune.filters import cascade_of, obstacle
-from ..run.context import Session
+from ...k8s.manifest.annotations import has_replace_annotation
+from ...k8s.manifest.objects import Manifest, ObjectKey, as_dict, get_object_key
+from ...k8s.ssa.dry_run import RecreateDryRunResult, dry_run_recreate
+from ..prune.cascade import STATEFUL_SET
+from ..prune.filters import DeletionCandidate, find_deletion_blocker, get_propagation_policy
+from .inputs import PlanRequest
 
 
-def plan_change_in_place(
-    session: Session, path: str, made: PlanItem, body: Manifest, live: Manifest, refusal: ApiError
-) -> Manifest | None:
-    """Fill in the item of an object with ``refusal.immutable_fields``; what it will be if it is replaced.
+def plan_immutable_change(
+    cluster: Cluster, path: str, item: PlanItem, desired: Manifest, live: Manifest, error: ApiError
+) -> tuple[PlanItem, Manifest | None]:
+    """Plan an object whose dry run failed because of immutable fields.
 
-    :param body: what would be sent if it were a new object.
-    :raises ApiError: the object is wrong itself, or that could not be found out.
+    Returns:
+        The plan item, and the predicted new object (None if the object is not recreated).
+
+    Raises:
+        ApiError: The desired object is invalid for another reason too, or cannot be checked.
     """
-    asked = (body["metadata"].get("annotations") or {}).get(REPLACE_ANNOTATION) == "true"
-    if asked:
-        made.action = "replace"
-    rehearsal = _rehearsed(session, path, made, body, refusal, asked)
-    made.action, made.verdict, made.immutable = "blocked", "verified", refusal.immutable_fields
-    cascade, effect = cascade_to(body, live)
-    stays = _why_it_stays(session, made, live, refusal, asked, cascade)
-    if stays or rehearsal is None:
-        made.reason = f"{', '.join(made.immutable)} can't be changed in place ({refusal.message}). {stays}"
-        return None
-    made.action, made.cascade = "replace", cascade
-    if rehearsal.unproven:
-        made.verdict = "simulated"
-    texts = [f"{', '.join(made.immutable)} can't be changed in place, so it is deleted and made anew", effect]
-    made.reason = "; ".join(filter(None, [*texts, rehearsal.unproven]))
-    made.warnings += rehearsal.warnings
-    return rehearsal.predicted
+    requested = has_replace_annotation(desired)
+    result = _dry_run_new_object(cluster, path, item.key, desired, error, requested=requested)
+    item = replace(item, blockers=Blockers(immutable_fields=error.immutable_fields))
+    policy, effect = get_recreate_propagation(desired, live)
+    reason = _find_replace_blocker(cluster, DeletionCandidate.from_live(item.key, live, policy), error, requested)
+    if reason or result is None:
+        return item.decide("blocked", "verified", reason), None
+    notes = [Reason(effect)] if effect else []
+    if result.unverified_reason:
+        notes.append(Reason(Code.PARTIAL_DRY_RUN, detail=result.unverified_reason))
+    reason = Reason(Code.REPLACE_REQUESTED, fields=", ".join(error.immutable_fields))
+    item = item.decide("replace", "simulated" if result.unverified_reason else "verified", reason)
+    return replace(item, propagation_policy=policy, notes=notes).warn(*result.warnings), result.predicted
 
 
-def _rehearsed(
-    session: Session, path: str, made: PlanItem, body: Manifest, refusal: ApiError, asked: bool
-) -> Rehearsal | None:
-    """The server's word on the new object; ``None`` when it could not give it and nothing depends on it."""
-    try:
-        rehearsal = rehearse(session.acting, path, body, made.key.group_kind)
-    except ApiError as error:
-        if asked or error.is_bad_manifest:
-            raise
-        rehearsal = None
-    if refusal.faults and (rehearsal is None or rehearsal.unproven):
-        raise refusal
-    return rehearsal
+def get_recreate_propagation(desired: Manifest, live: Manifest) -> tuple[PropagationPolicy, Code | None]:
+    """Return the propagation policy for deleting the old object, and the effect on the object's pods.
 
-
-def _why_it_stays(
-    session: Session, made: PlanItem, live: Manifest, refusal: ApiError, asked: bool, cascade: Cascade
-) -> str:
-    """What can be done about an object that is not replaced; empty for one that is."""
-    kind = made.key.kind
-    if refusal.stored_versions:
-        versions = ", ".join(refusal.stored_versions)
-        return (
-            f"Objects may be stored as {versions}: migrate them (a StorageVersionMigration, or write each of them once)"
-            f" and take {versions} out of status.storedVersions; until then keep it in the source"
-        )
-    by_hand = "Undo the change in the source, or make it by hand"
-    if made.key.group_kind in PROTECTED_KINDS:
-        return f"A {kind} is never deleted automatically. {by_hand}"
-    if not asked:
-        return (
-            f'Undo the change in the source, replace the object by hand, or set annotation {REPLACE_ANNOTATION}: "true"'
-            " on it in the source to have it deleted and made anew"
-        )
-    try:
-        kept = obstacle(session, made.key, live, cascade)
-    except ClusterError as error:
-        kept = f"it is not known whether data would go with it: {error.message}"
-    return f"It is not replaced: {kept}. {by_hand}" if kept else ""
-
-
-def cascade_to(body: Manifest, live: Manifest) -> tuple[Cascade, str]:
-    """How the old object is deleted, and in words what that does to the objects that it made.
-
-    The pods of a StatefulSet run on and the new one takes them over, if it selects them; its claims stay in any case.
+    The pods of a StatefulSet are orphaned if the new StatefulSet selects them. The PVCs are always kept.
     """
-    key = key_of(live)
-    cascade = cascade_of(key)
-    if not may_take_volumes(key):
-        return cascade, "its pods go with it" if cascade == "Foreground" and key.group_kind != ("", "Pod") else ""
-    if _selects_pods_of(body, live):
-        return "Orphan", "its pods and claims stay"
-    return cascade, "its pods go with it, since the new one does not select them; its claims stay"
+    key = get_object_key(live)
+    policy = get_propagation_policy(key)
+    if key.group_kind == STATEFUL_SET:
+        return ("Orphan", Code.PODS_KEPT) if _selects_existing_pods(desired, live) else (policy, Code.PVCS_KEPT)
+    return policy, Code.PODS_DELETED if policy == "Foreground" and key.group_kind != ("", "Pod") else None
 
 
-def _selects_pods_of(body: Manifest, live: Manifest) -> bool:
-    wanted = mapping_of(mapping_of(body.get("spec")).get("selector"))
-    spec = mapping_of(live.get("spec"))
-    if wanted == spec.get("selector"):
-        return True
-    labels = mapping_of(mapping_of(mapping_of(spec.get("template")).get("metadata")).get("labels"))
-    chosen = mapping_of(wanted.get("matchLabels"))
-    return not wanted.get("matchExpressions") and all(labels.get(name) == value for name, value in chosen.items())
-
-
-# What needs an object that can't be changed in place is left out of the run with it; all the rest goes on.
-#
-# That is decided when the plan is made. What a run does not get to, since what it needs failed or is late, is
-# `held_back` (``object_walk.py``).
-
-
-def leave_out_dependents(items: Iterable[PlanItem], order: ObjectOrder) -> None:
-    """Block the items that come after a left out one in the object graph, directly or through others."""
-    by_key = {item.key: item for item in items}
-    roots = {key: key for key, item in by_key.items() if item.left_out}
-    if not roots:
-        return
+def skip_dependents(plan: Plan, request: PlanRequest) -> Plan:
+    """Block the objects that depend, directly or indirectly, on a skipped object."""
+    skipped = [item.key for item in plan.items if item.is_skipped]
+    if not skipped:
+        return plan
     dependents: dict[ObjectKey, list[ObjectKey]] = {}
-    for key, edges in order.edges.items():
-        for edge in edges:
-            # What only has to be over is over, too, when it is left out.
-            if edge.need != "ended":
-                dependents.setdefault(edge.key, []).append(key)
-    waiting = list(roots)
-    while waiting:
-        key = waiting.pop()
-        for dependent in dependents.get(key, ()):
-            if dependent in by_key and dependent not in roots:
-                roots[dependent] = roots[key]
-                waiting.append(dependent)
-                _leave_out(by_key[dependent], key, roots[key])
+    for key, edges in request.graph.edges.items():
+        # A skipped object satisfies an edge that only requires it to have ended.
+        for edge in (edge for edge in edges if edge.requirement != "ended"):
+            dependents.setdefault(edge.key, []).append(key)
+    roots = find_reachable(skipped, lambda key: dependents.get(key, ()))
+
+    def skip(item: PlanItem) -> PlanItem:
+        root = roots.get(item.key, item.key)
+        if root == item.key or (item.action not in APPLY_ACTIONS and item.is_resolved):
+            return item
+        item = item.decide("blocked", "verified", Reason(Code.BLOCKED_BY_OBJECT, object=root))
+        return replace(item, notes=[], blockers=replace(item.blockers, blocked_by=root))
+
+    return plan.map_items(skip)
 
 
-def _leave_out(item: PlanItem, needed: ObjectKey, root: ObjectKey) -> None:
-    if item.action in APPLIES or not item.settled:
-        item.action, item.verdict = "blocked", "verified"
-        through = "" if needed == root else f" (through {needed})"
-        item.held_by, item.reason = str(root), f"needs {root}{through}, which can't be changed in place"
+def _dry_run_new_object(
+    cluster: Cluster, path: str, key: ObjectKey, desired: Manifest, original_error: ApiError, *, requested: bool
+) -> RecreateDryRunResult | None:
+    try:
+        result = dry_run_recreate(cluster.client, path, desired, key.group_kind)
+    except ApiError as error:
+        if requested or error.is_invalid_manifest:
+            raise
+        result = None
+    if original_error.validation_causes and (result is None or result.unverified_reason):
+        raise original_error
+    return result
+
+
+def _find_replace_blocker(
+    cluster: Cluster, candidate: DeletionCandidate, error: ApiError, requested: bool
+) -> Reason | None:
+    details = {"fields": ", ".join(error.immutable_fields), "error": error.message}
+    if error.missing_stored_versions:
+        return Reason(Code.STORED_VERSION_IN_USE, versions=", ".join(error.missing_stored_versions), **details)
+    if not requested and candidate.key.group_kind not in PROTECTED_KINDS:
+        return Reason(Code.IMMUTABLE_FIELD, **details)
+    try:
+        blocker = find_deletion_blocker(cluster, candidate)
+    except ClusterError as cluster_error:
+        blocker = Reason(Code.CASCADE_UNKNOWN, error=cluster_error.message)
+    return Reason(Code.REPLACE_BLOCKED, blocker=blocker, **details) if blocker else None
+
+
+def _selects_existing_pods(desired: Manifest, live: Manifest) -> bool:
+    selector, spec = as_dict(as_dict(desired.get("spec")).get("selector")), as_dict(live.get("spec"))
+    if selector == spec.get("selector"):
+        return True
+    labels = as_dict(as_dict(as_dict(spec.get("template")).get("metadata")).get("labels"))
+    return not selector.get("matchExpressions") and as_dict(selector.get("matchLabels")).items() <= labels.items()

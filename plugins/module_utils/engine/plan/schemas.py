@@ -1,131 +1,105 @@
-"""The schema that an object will meet when it is applied, wherever that is known from.
+"""Find the schema that applies to an object at the time of its apply, for offline validation.
 
-A definition that comes with the same run counts before the live one: its objects are applied after it. Anybody can have
-written a schema: one that can't be read checks nothing, whatever is wrong with it.
+A CRD in the same run takes precedence over the live CRD. Third-party CRDs can be malformed, so a schema that causes any
+exception is ignored. The API server still validates the object when it is applied.
 """
 
 from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypeVar
 
-from ...k8s.api.discovery import DEFINITIONS
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.discovery import CRD_PATH, is_builtin_group
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.crds import is_definition, kinds_of_definition
+from ...k8s.manifest.crds import is_crd, list_crd_kinds
 from ...k8s.manifest.objects import Manifest, join_api_version, split_api_version
 from ...k8s.validation.structural import StructuralSchema
-from ..drift.fingerprints import definition_name
-from ..run.context import Session
 
 T = TypeVar("T")
+_Gvk = tuple[str, str, str]
 
 
-class Schemas:
-    """Checks of objects that the server can't do yet; may be used by many threads.
+class SchemaValidator:
+    """A thread-safe validator that uses the CRDs in `manifests`, and fetches other schemas once, on first use.
 
-    Nothing is asked of the server before an object needs it, and nothing twice.
-
-    :param manifests: what this add-on and its dependencies bring; the CustomResourceDefinitions in it are used.
+    Methods raise `ClusterError` if the API server is unusable, but not if it denies a request.
     """
 
-    def __init__(self, session: Session, manifests: Iterable[Manifest]) -> None:
-        self._session = session
-        self._brought: dict[tuple[str, str, str], Manifest] = {}
-        for manifest in filter(is_definition, manifests):
-            for group, version, kind, _namespaced in kinds_of_definition(manifest):
-                self._brought.setdefault((group, version, kind), manifest)
-        self._known: dict[tuple[str, str, str], StructuralSchema | None] = {}
-        self._lock = threading.RLock()
+    def __init__(self, cluster: Cluster, manifests: Iterable[Manifest]) -> None:
+        self._cluster = cluster
+        self._bundled_crds: dict[_Gvk, Manifest] = {}
+        for crd in filter(is_crd, manifests):
+            for group, version, kind, _namespaced in list_crd_kinds(crd):
+                self._bundled_crds.setdefault((group, version, kind), crd)
+        self._schemas: dict[_Gvk, StructuralSchema | None] = {}
+        self._lock = threading.Lock()
 
-    def brings(self, manifest: Manifest) -> bool:
-        """Whether this add-on or one of its dependencies has the definition of an object's kind, in its version."""
-        return _place(manifest) in self._brought
+    def has_bundled_crd(self, manifest: Manifest) -> bool:
+        """Return True if the add-on or a dependency has a CRD for the object's kind and version."""
+        return _get_gvk(manifest) in self._bundled_crds
 
-    def faults(self, manifest: Manifest) -> list[str]:
-        """What the server would refuse, each in one line without values; empty also when nothing is known.
+    def has_schema(self, manifest: Manifest) -> bool:
+        """Return True if the object can be validated."""
+        return self._get_schema(manifest) is not None
 
-        :param manifest: what is sent, so of a custom resource what ``without_nulls`` gave.
-        :raises ClusterError: as ``Client.request``, but for a refusal.
-        """
-        return self._asked(manifest, lambda schema: schema.faults(manifest), [])
+    def validate(self, manifest: Manifest) -> list[str]:
+        """Return the validation errors, or an empty list if there is no schema. Call `drop_nulls` first."""
+        return self._use_schema(manifest, lambda schema: schema.validate(manifest), [])
 
-    def checked(self, manifest: Manifest) -> bool:
-        """Whether there is a schema to check this object with."""
-        return self._schema(manifest) is not None
-
-    def without_nulls(self, manifest: Manifest) -> Manifest:
-        """What to send of a custom resource: see ``StructuralSchema.without_nulls``. Others stay as they are.
-
-        Only a custom resource with a null in it needs its schema.
-
-        :raises ClusterError: as ``Client.request``, but for a refusal.
-        """
-        if not _has_null(manifest) or not self._may_be_custom(manifest):
+    def drop_nulls(self, manifest: Manifest) -> Manifest:
+        """Remove the nulls that a custom resource's schema does not allow. Other objects are returned unchanged."""
+        if not _has_null(manifest) or not self._may_be_custom_resource(manifest):
             return manifest
-        return self._asked(manifest, lambda schema: schema.without_nulls(manifest), manifest)
+        return self._use_schema(manifest, lambda schema: schema.without_nulls(manifest), manifest)
 
-    def _may_be_custom(self, manifest: Manifest) -> bool:
-        if self.brings(manifest):
+    def _may_be_custom_resource(self, manifest: Manifest) -> bool:
+        group, _version, kind = _get_gvk(manifest)
+        if self.has_bundled_crd(manifest) or not is_builtin_group(group):
             return True
-        group, _version, kind = _place(manifest)
-        if "." not in group:
-            return False
         with self._lock:
-            # When definitions may not be listed, the server's documents tell what is a custom resource.
-            return not self._session.definitions or bool(definition_name(self._session, group, kind))
+            return bool(self._cluster.get_crd_revision((group, kind)))
 
-    def _asked(self, manifest: Manifest, ask: Callable[[StructuralSchema], T], otherwise: T) -> T:
-        schema = self._schema(manifest)
-        if schema is None:
-            return otherwise
-        try:
-            return ask(schema)
-        except Exception:
-            # Odd in a way that nobody thought of, which must not hold the run up: the server will tell.
+    def _use_schema(self, manifest: Manifest, function: Callable[[StructuralSchema], T], default: T) -> T:
+        if schema := self._get_schema(manifest):
+            with suppress(Exception):
+                return function(schema)
             with self._lock:
-                self._known[_place(manifest)] = None
-            return otherwise
+                self._schemas[_get_gvk(manifest)] = None
+        return default
 
-    def _schema(self, manifest: Manifest) -> StructuralSchema | None:
-        place = _place(manifest)
+    def _get_schema(self, manifest: Manifest) -> StructuralSchema | None:
+        gvk = _get_gvk(manifest)
         with self._lock:
-            # Under the lock: of many threads that need the same one, one asks.
-            if place not in self._known:
-                read = self._reader(*place)
-                try:
-                    self._known[place] = read()
-                except Exception:
-                    self._known[place] = None
-            return self._known[place]
+            if gvk not in self._schemas:
+                parse = self._fetch_schema(*gvk)
+                self._schemas[gvk] = None
+                with suppress(Exception):
+                    self._schemas[gvk] = parse()
+            return self._schemas[gvk]
 
-    def _reader(self, group: str, version: str, kind: str) -> Callable[[], StructuralSchema | None]:
-        """What makes the schema of the text of it; asks the server for that at once."""
-        if brought := self._brought.get((group, version, kind)):
-            # Whatever the live one says, it is not what the object will meet.
-            return partial(StructuralSchema.of_definition, brought, version)
-        if self._session.discovery.find(group, version, kind) is None:
+    def _fetch_schema(self, group: str, version: str, kind: str) -> Callable[[], StructuralSchema | None]:
+        """Fetch a schema and return a function that parses it, so that the caller can ignore only parsing errors."""
+        if crd := self._bundled_crds.get((group, version, kind)):
+            return partial(StructuralSchema.from_crd, crd, version)
+        resource = self._cluster.discovery.find(group, version, kind)
+        if resource is None:
             return lambda: None
-        name = definition_name(self._session, group, kind)
-        if name and (live := self._live(name)):
-            return partial(StructuralSchema.of_definition, live, version)
-        document = self._session.openapi.document(join_api_version(group, version))
-        return partial(StructuralSchema.of_openapi, document or {}, group, version, kind)
-
-    def _live(self, name: str) -> Manifest | None:
-        try:
-            return self._session.acting.find(f"{DEFINITIONS}/{name}")
-        except ApiError:
-            return None
+        if self._cluster.get_crd_revision((group, kind)):
+            with suppress(ApiError):
+                if crd := self._cluster.client.get_or_none(f"{CRD_PATH}/{resource.plural}.{group}"):
+                    return partial(StructuralSchema.from_crd, crd, version)
+        document = self._cluster.openapi.get_document(join_api_version(group, version))
+        return partial(StructuralSchema.from_openapi, document or {}, group, version, kind)
 
 
-def _place(manifest: Manifest) -> tuple[str, str, str]:
-    group, version = split_api_version(manifest["apiVersion"])
-    return group, version, manifest["kind"]
+def _get_gvk(manifest: Manifest) -> _Gvk:
+    return (*split_api_version(manifest["apiVersion"]), manifest["kind"])
 
 
 def _has_null(value: Any) -> bool:
-    if isinstance(value, dict):
-        return any(item is None or _has_null(item) for item in value.values())
-    return isinstance(value, list) and any(item is None or _has_null(item) for item in value)
+    children = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
+    return any(child is None or _has_null(child) for child in children)

@@ -1,202 +1,213 @@
-"""Ownership that is put in order just before the apply: that of former tools, in removed versions, or lost.
+"""Migrate and repair field ownership just before an apply.
 
-As long as a former tool owns a field, the field outlives its removal from the source. So at adoption its entries in
-``managedFields`` are united with ours, and the apply then removes what the source does not have. An entry in an API
-version that the kind does not have any more makes every apply fail, until it is rewritten. And where nobody knows any
-more who set what, only what the source states becomes ours.
+An apply never removes a field that a previous field manager still owns. Adoption therefore merges that manager's
+managedFields entries into ours. An entry in an API version that is no longer served makes every apply fail, so the
+entry is rewritten. If the managedFields were lost, only the fields in the source become ours.
 
-All this is one guarded patch. What it takes was in the object when it was planned: it is refused when the object's
-fingerprint moved, and that covers who owns what.
+One patch makes all of these changes. The patch is rejected if the object or its ownership changed after planning.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from ...addon.plan import PlanItem
 from ...common.errors import ClusterError
 from ...common.names import FIELD_MANAGER
-from ...k8s.api.client import Client
-from ...k8s.api.discovery import path_of
+from ...common.reasons import Code
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.discovery import build_api_path
 from ...k8s.manifest.objects import Manifest, ObjectKey, split_api_version
 from ...k8s.ssa.managed_fields import (
-    Entry,
-    entries_of,
-    in_version,
-    union_of,
-    values_in_both,
-    values_of,
-    within,
-    without,
-    without_empty,
+    ManagedFieldsEntry,
+    drop_empty_fields,
+    filter_present_fields,
+    get_managed_fields,
+    list_owned_values,
+    merge_field_trees,
+    pair_owned_values,
+    remove_owned_fields,
+    replace_removed_api_versions,
 )
-from ...k8s.ssa.managers import UNKNOWN_OWNER, absorbable, is_untracked
-from ...k8s.ssa.ownership import Repair, SharedField, Takeover, new_own_entry, own_entry
-from ...k8s.ssa.patch import patch_ownership
-from ..run.context import Session
+from ...k8s.ssa.ownership import (
+    FieldTakeover,
+    ManagedFieldsRepair,
+    SharedField,
+    build_own_apply_entry,
+    find_own_apply_entry,
+)
+from ...k8s.ssa.patch import patch_managed_fields
+from ...k8s.ssa.previous_managers import BEFORE_FIRST_APPLY_MANAGER, find_migratable_entries, is_untracked
 
 
-def absorbed_at_adoption(session: Session, key: ObjectKey, live: Manifest, api_version: str) -> list[Entry]:
-    """The entries of former tools that can become ours; none once we own fields of the object ourselves.
+def find_entries_to_migrate(
+    cluster: Cluster, key: ObjectKey, live: Manifest, api_version: str
+) -> list[ManagedFieldsEntry]:
+    """List the entries of previous field managers to migrate. The list is empty after our first apply.
 
-    An entry in another API version is among them if what it owns is the same, at the same place, in ours.
+    An entry in another API version qualifies only if its fields have the same paths and values in both versions.
     """
-    if own_entry(live["metadata"]):
+    if find_own_apply_entry(live["metadata"]):
         return []
-    return [entry for entry in absorbable(live) if _is_same_in(session, key, live, entry, api_version)]
+    entries = find_migratable_entries(live)
+    return [entry for entry in entries if entry.api_version == api_version or _is_portable(cluster, key, live, entry)]
 
 
-def edits_by_hand(live: Manifest, api_version: str) -> list[Entry]:
-    """The entries of what people set with kubectl in an object of ours.
+def find_kubectl_edits(live: Manifest, api_version: str) -> list[ManagedFieldsEntry]:
+    """List the entries of manual kubectl edits to an object that we have applied.
 
-    Mostly that is taken back where the source has another value, and all else stays. But what excludes something that
-    the source has, such as ``valueFrom`` its ``value``, can only go, and the rest of the edit with it.
+    An apply usually keeps the fields that an edit added. If such a field excludes one in the source, as `valueFrom`
+    excludes `value`, the apply is invalid until the whole edit is migrated and removed.
     """
-    if not own_entry(live["metadata"]):
+    if not find_own_apply_entry(live["metadata"]):
         return []
     return [
         entry
-        for entry in entries_of(live)
+        for entry in get_managed_fields(live)
         if entry.manager.startswith("kubectl")
         and (entry.operation, entry.subresource, entry.api_version) == ("Update", "", api_version)
-        and without_empty(entry.fields, live)
+        and drop_empty_fields(entry.fields, live)
     ]
 
 
-def _is_same_in(session: Session, key: ObjectKey, live: Manifest, entry: Entry, api_version: str) -> bool:
-    if entry.api_version == api_version:
-        return True
-    group, version = split_api_version(entry.api_version)
-    resource = session.discovery.find(group, version, key.kind) if group == key.group else None
-    try:
-        there = session.acting.find(path_of(resource, key.namespace, key.name)) if resource else None
-    except ClusterError:
-        # A conversion that fails, say: what can't be compared stays as it is.
-        return False
-    return there is not None and values_of(entry.fields, there) == values_of(entry.fields, live)
-
-
-def kept_by_former_tools(live: Manifest, absorbed: list[Entry], api_version: str) -> list[str]:
-    """What to tell of the entries of former tools that stay theirs at adoption."""
-    if own_entry(live["metadata"]):
+def list_unmigrated_warnings(live: Manifest, migrated: Sequence[ManagedFieldsEntry], api_version: str) -> list[str]:
+    """Return a warning for each previous field manager that keeps its fields after the adoption."""
+    if find_own_apply_entry(live["metadata"]):
         return []
     return [
-        f"what {entry.manager} set in {entry.api_version} stays its own: it can't be told what it is in {api_version}"
-        for entry in absorbable(live)
-        if entry not in absorbed
+        f"{entry.manager} keeps the fields that it set in {entry.api_version}: cannot map them to {api_version}"
+        for entry in find_migratable_entries(live)
+        if entry not in migrated
     ]
 
 
-def removed_versions(session: Session, key: ObjectKey, live: Manifest, named: str) -> set[str]:
-    """API versions in which somebody owns fields of the object, and that its kind does not have any more.
-
-    :param named: the one that the server refused to apply for.
-    """
-    served = set(session.discovery.versions_of(key.group, key.kind))
-    owned = {entry.api_version for entry in entries_of(live)}
-    return {named, *(version for version in owned if split_api_version(version)[1] not in served)}
+def find_removed_api_versions(cluster: Cluster, key: ObjectKey, live: Manifest, rejected_version: str) -> set[str]:
+    """List the unserved API versions in the object's managedFields, including the one that the API server named."""
+    served = set(cluster.discovery.list_versions(key.group, key.kind))
+    used = {entry.api_version for entry in get_managed_fields(live)}
+    return {rejected_version, *(version for version in used if split_api_version(version)[1] not in served)}
 
 
-def repairs_of(live: Manifest, body: Manifest, removed: set[str]) -> list[Repair]:
-    """:param removed: the API versions that the object's kind does not have any more."""
-    entries = entries_of(live)
-    repairs = {Repair(entry.manager, entry.api_version): None for entry in entries if entry.api_version in removed}
-    if not entries or any(is_untracked(entry) and values_of(entry.fields, body) for entry in entries):
-        repairs[Repair(UNKNOWN_OWNER)] = None
-    return list(repairs)
+def find_ownership_repairs(live: Manifest, desired: Manifest, removed_versions: set[str]) -> list[ManagedFieldsRepair]:
+    """List the repairs for entries in removed API versions and for lost managedFields."""
+    entries = get_managed_fields(live)
+    repairs = [ManagedFieldsRepair(e.manager, e.api_version) for e in entries if e.api_version in removed_versions]
+    if not entries or any(is_untracked(entry) and list_owned_values(entry.fields, desired) for entry in entries):
+        repairs.append(ManagedFieldsRepair(BEFORE_FIRST_APPLY_MANAGER))
+    return list(dict.fromkeys(repairs))
 
 
-def taken_over_halfway(live: Manifest, owner: str) -> bool:
-    """Whether a take-over ended between the patch and the apply: our fields, and nobody's label yet."""
-    return not owner and own_entry(live["metadata"]) is not None
+def is_partially_adopted(live: Manifest, owner: str) -> bool:
+    """Return True if an adoption was interrupted between the ownership patch and the apply that adds the label."""
+    return not owner and find_own_apply_entry(live["metadata"]) is not None
 
 
-def shared_fields(predicted: Manifest, body: Manifest, absorbed: list[Entry]) -> list[SharedField]:
-    """What the source states and others own as well once it is applied; they had the same value."""
+def find_shared_fields(
+    predicted: Manifest, desired: Manifest, migrated: Sequence[ManagedFieldsEntry]
+) -> list[SharedField]:
+    """List the desired fields that other managers still own after the apply, because they set the same value."""
     return [
         SharedField(entry.manager, name)
-        for entry in entries_of(predicted)
-        if entry.manager not in (FIELD_MANAGER, UNKNOWN_OWNER) and not any(map(entry.same_owner, absorbed))
-        for name, _value in values_of(entry.fields, body)
+        for entry in get_managed_fields(predicted)
+        if entry.manager not in (FIELD_MANAGER, BEFORE_FIRST_APPLY_MANAGER)
+        and not any(map(entry.has_same_owner, migrated))
+        for name, _value in list_owned_values(entry.fields, desired)
     ]
 
 
-def contested_fields(
-    live: Manifest, predicted: Manifest, taken: list[Takeover], absorbed: list[Entry]
-) -> list[Takeover]:
-    """Of what is taken from others: the values of other programs that change.
+def find_conflicting_fields(
+    live: Manifest, predicted: Manifest, takeovers: Sequence[FieldTakeover], migrated: Sequence[ManagedFieldsEntry]
+) -> list[FieldTakeover]:
+    """List the takeovers that change a value of a field manager other than kubectl.
 
-    The server tells of more: a mapping that is owned as a whole is a conflict already when its defaults are missing in
-    the source (observed). And what people did with kubectl is a change like any other.
+    The API server reports other conflicts too. For example, an atomic map conflicts if the source omits a default.
     """
-    managers = {one.manager for one in taken if not one.manager.startswith("kubectl")}
+    managers = {takeover.manager for takeover in takeovers if not takeover.manager.startswith("kubectl")}
     return [
-        Takeover(entry.manager, name)
-        for entry in entries_of(live)
-        if entry.manager in managers and not is_untracked(entry) and not any(map(entry.same_owner, absorbed))
-        for (name, value), after in values_in_both(entry.fields, live, predicted)
-        if value != after
+        FieldTakeover(entry.manager, name)
+        for entry in get_managed_fields(live)
+        if entry.manager in managers and not is_untracked(entry) and not any(map(entry.has_same_owner, migrated))
+        for (name, before), after in pair_owned_values(entry.fields, live, predicted)
+        if before != after
     ]
 
 
-def removed_at_most(live: Manifest, body: Manifest, absorbed: list[Entry]) -> list[str]:
-    """The fields that go, told without a dry run: the server may put defaults among them back."""
-    staying = [within(entry.fields, body) if entry in absorbed else entry.fields for entry in entries_of(live)]
-    return without(live, [entry.fields for entry in absorbed], staying)[1]
+def estimate_removed_fields(live: Manifest, desired: Manifest, migrated: Sequence[ManagedFieldsEntry]) -> list[str]:
+    """List the fields that the migration removes, without a dry run. The API server may default some of them again."""
+    remaining = [
+        filter_present_fields(entry.fields, desired) if entry in migrated else entry.fields
+        for entry in get_managed_fields(live)
+    ]
+    return remove_owned_fields(live, [entry.fields for entry in migrated], remaining)[1]
 
 
-def put_in_order(session: Session, path: str, live: Manifest, body: Manifest, item: PlanItem) -> Manifest:
-    """Do what the plan says of the object's ownership; the object as it is then.
+def migrate_field_ownership(cluster: Cluster, path: str, live: Manifest, desired: Manifest, item: PlanItem) -> Manifest:
+    """Make the item's planned migrations and repairs, and return the patched object.
 
-    :param live: as it was planned.
-    :raises ApiError: it moved meanwhile (``precondition_failed``), or the server refuses.
-    :raises ClusterError: the server took the patch and did not do it, as it does with entries that it can't read.
+    Raises:
+        ApiError: The object is no longer equal to `live` (`is_precondition_failed`), or the patch is rejected.
+        ClusterError: The API server ignored the patch, as it does if it cannot parse an entry.
     """
-    api_version = body["apiVersion"]
-    mended = in_version(live, {one.api_version for one in item.repairs if one.api_version}, api_version)
-    found = absorbed_at_adoption(session, item.key, mended, api_version) or edits_by_hand(mended, api_version)
-    absorbed = [entry for entry in found if entry.manager in item.absorbs]
-    own = own_entry(mended["metadata"])
-    lost = Repair(UNKNOWN_OWNER) in item.repairs
+    api_version, repairs, managers = desired["apiVersion"], item.ownership.repairs, item.ownership.migrated_managers
+    repaired = replace_removed_api_versions(live, {repair.api_version for repair in repairs} - {""}, api_version)
+    candidates = find_entries_to_migrate(cluster, item.key, repaired, api_version)
+    migrated = [entry for entry in candidates or find_kubectl_edits(repaired, api_version) if entry.manager in managers]
+    own = find_own_apply_entry(repaired["metadata"])
+    is_lost = ManagedFieldsRepair(BEFORE_FIRST_APPLY_MANAGER) in repairs
     others = [
         value
-        for value in mended["metadata"]["managedFields"]
-        if value != own and Entry.of(value) not in absorbed and not (lost and is_untracked(Entry.of(value)))
+        for value in repaired["metadata"]["managedFields"]
+        if value != own
+        and (entry := ManagedFieldsEntry.from_dict(value)) not in migrated
+        and not (is_lost and is_untracked(entry))
     ]
-    if absorbed:
-        taken = (without_empty(entry.fields, live) for entry in absorbed)
-        own = new_own_entry(api_version, union_of([*([own.get("fieldsV1") or {}] if own else []), *taken]))
-    elif lost and not own and not others:
-        # An object without any entry gets the one of the unknown owner again, with everything in it.
-        own = new_own_entry(api_version, _fields_applied(session.acting, path, body, live))
-    wanted = _united([*others, *([own] if own else [])])
-    reply = patch_ownership(session.acting, path, live, wanted)
-    if _owners(reply["metadata"]["managedFields"]) != _owners(wanted):
-        told = sorted({*item.absorbs, *(one.manager for one in item.repairs)})
+    if migrated:
+        trees = [_get_fields(own), *(drop_empty_fields(entry.fields, live) for entry in migrated)]
+        own = build_own_apply_entry(api_version, merge_field_trees(trees))
+    elif is_lost and not own and not others:
+        # If no entry remained, the API server would assign all fields to `before-first-apply` again.
+        predicted = cluster.client.apply(path, desired, dry_run=True, force=True).body
+        fields = _get_fields(find_own_apply_entry(predicted["metadata"]))
+        own = build_own_apply_entry(api_version, drop_empty_fields(fields, live))
+    entries = _merge_duplicates([*others, own] if own else others)
+    patched = patch_managed_fields(cluster.client, path, live, entries)
+    if _list_owners(patched["metadata"]["managedFields"]) != _list_owners(entries):
+        names = ", ".join(sorted({*managers, *(repair.manager for repair in repairs)}))
         raise ClusterError(
-            f"the API server did not let the ownership of {', '.join(told)} be put in order",
-            hint="remove the object's managedFields by hand, or delete the object",
+            f"the API server ignored the update of the managedFields entries of {names}",
+            hint="remove the object's managedFields manually, or delete the object",
+            code=Code.APPLY_FAILED,
         )
-    return reply
+    return patched
 
 
-def _fields_applied(client: Client, path: str, body: Manifest, live: Manifest) -> dict[str, Any]:
-    """What the server says that we own once the body is applied."""
-    own = own_entry(client.apply(path, body, dry_run=True, force=True).body["metadata"])
-    return without_empty((own or {}).get("fieldsV1") or {}, live)
+def _is_portable(cluster: Cluster, key: ObjectKey, live: Manifest, entry: ManagedFieldsEntry) -> bool:
+    group, version = split_api_version(entry.api_version)
+    resource = cluster.discovery.find(group, version, key.kind) if group == key.group else None
+    try:
+        other = cluster.client.get_or_none(build_api_path(resource, key.namespace, key.name)) if resource else None
+    except ClusterError:
+        # The conversion webhook may be unavailable. Without a comparison, the entry is not migrated.
+        return False
+    return other is not None and list_owned_values(entry.fields, other) == list_owned_values(entry.fields, live)
 
 
-def _united(values: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Entries that differ in nothing but their fields as one: of two such the server keeps the last (its code)."""
-    united: dict[str, dict[str, Any]] = {}
-    for value in values:
-        name = str({field: value[field] for field in sorted(value) if field != "fieldsV1"})
-        known = united.get(name)
-        fields = [one.get("fieldsV1") or {} for one in (known, value) if one]
-        united[name] = {**value, "fieldsV1": union_of(fields)} if known else value
-    return list(united.values())
+def _get_fields(entry: dict[str, Any] | None) -> dict[str, Any]:
+    return (entry or {}).get("fieldsV1") or {}
 
 
-def _owners(values: list[dict[str, Any]] | None) -> set[tuple[str, str, str, str]]:
-    entries = map(Entry.of, values or [])
-    return {(one.manager, one.operation, one.subresource, one.api_version) for one in entries}
+def _merge_duplicates(entries: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Merge entries that differ only in `fieldsV1`. The API server would keep only the last such entry."""
+    merged: dict[str, dict[str, Any]] = {}
+    for entry in entries:
+        identity = str({name: entry[name] for name in sorted(entry) if name != "fieldsV1"})
+        if earlier := merged.get(identity):
+            entry = {**entry, "fieldsV1": merge_field_trees([_get_fields(earlier), _get_fields(entry)])}
+        merged[identity] = entry
+    return list(merged.values())
+
+
+def _list_owners(values: list[dict[str, Any]] | None) -> set[tuple[str, str, str, str]]:
+    entries = map(ManagedFieldsEntry.from_dict, values or [])
+    return {(entry.manager, entry.operation, entry.subresource, entry.api_version) for entry in entries}

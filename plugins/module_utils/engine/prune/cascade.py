@@ -1,126 +1,97 @@
-"""What a deletion would take along: Kubernetes deletes an object with its owner, and no data may go that way.
-
-A database operator makes its cluster the owner of the claims, say; a package manager makes a package the owner of the
-kinds that it brought.
-"""
+"""Block deletions that would cascade through ownerReferences to a protected object such as a PVC."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass, field
 from typing import Any
 
 from ...common.names import PROTECTED_KINDS, RBAC_GROUP
-from ...k8s.api.discovery import path_of
+from ...common.reasons import Code, Reason
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.discovery import build_api_path
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.objects import Manifest, ObjectKey, split_api_version
-from ..run.context import Session
+from ...k8s.manifest.objects import GroupKind, Manifest, ObjectKey, split_api_version
 
-# Kinds of these groups own nothing that is protected but claims, and those seldom: StatefulSets do, what somebody made
-# the owner by hand, and pods, with which a claim is meant to end.
-_HARMLESS_GROUPS = frozenset(
-    {
-        "",
-        "admissionregistration.k8s.io",
-        "apiregistration.k8s.io",
-        "apps",
-        "autoscaling",
-        "batch",
-        "coordination.k8s.io",
-        "discovery.k8s.io",
-        "events.k8s.io",
-        "networking.k8s.io",
-        "policy",
-        RBAC_GROUP,
-        "scheduling.k8s.io",
-    }
-)
-_MOST_OWNERS = 5
+STATEFUL_SET = ("apps", "StatefulSet")
+
+_PVC = ("", "PersistentVolumeClaim")
+# Objects of these groups own no protected objects, except for StatefulSets and manually set ownerReferences on PVCs.
+_LOW_RISK_GROUPS = frozenset({
+    "", "admissionregistration.k8s.io", "apiregistration.k8s.io", "apps", "autoscaling", "batch", "coordination.k8s.io",
+    "discovery.k8s.io", "events.k8s.io", "networking.k8s.io", "policy", RBAC_GROUP, "scheduling.k8s.io",
+})  # fmt: skip
+_MAX_OWNER_DEPTH = 5
 
 
-def may_take_along(key: ObjectKey) -> bool:
-    """Whether objects of this kind are known to own what is protected."""
-    return key.group not in _HARMLESS_GROUPS or key.group_kind == ("apps", "StatefulSet")
+def may_own_protected_objects(key: ObjectKey) -> bool:
+    """Return True for kinds that commonly own protected objects, such as a database operator's custom resources."""
+    return key.group not in _LOW_RISK_GROUPS or key.group_kind == STATEFUL_SET
 
 
-@dataclass
-class TakenAlong:
-    """Looks at protected objects and their owners, and the owners of those, as the acting account.
+class CascadeChecker:
+    """A search from the protected objects up through their owners.
 
-    :ivar warnings: where it may not look for what objects seldom own; set by ``by_uid``.
+    Attributes:
+        warnings: The namespaces in which PVCs could not be listed, if all candidates there are of low-risk kinds.
     """
 
-    session: Session
-    warnings: list[str] = field(default_factory=list)
-    _owners: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
+    def __init__(self, cluster: Cluster) -> None:
+        self.warnings: list[str] = []
+        self._cluster = cluster
+        self._owner_references: dict[str, list[dict[str, Any]]] = {}
 
-    def by_uid(self, candidates: Collection[tuple[ObjectKey, str]]) -> dict[str, str]:
-        """Why objects may not be deleted, by their uid: what would go with them.
+    def find_blockers(self, candidates: Collection[tuple[ObjectKey, str]]) -> dict[str, Reason]:
+        """Return the reason to keep each blocked candidate, by UID. Each candidate is a pair of object key and UID.
 
-        :param candidates: identity and uid of what is to be deleted.
-        :raises ClusterError: when the protected objects or their owners may not be read, so that nobody knows.
+        Raises:
+            ClusterError: The protected objects or their owners cannot be read.
         """
-        wanted = {uid for _key, uid in candidates if uid}
-        likely = {key.namespace for key, _uid in candidates if may_take_along(key)}
-        others = {key.namespace for key, _uid in candidates if key.namespace} - likely
-        found: dict[str, str] = {}
-        for kind, owned in self._protected(likely):
-            self._note(kind, owned, wanted, found)
-        for namespace in sorted(others) if "" not in likely else ():
+        uids = {uid for _key, uid in candidates if uid}
+        high_risk = {key.namespace for key, _uid in candidates if may_own_protected_objects(key)}
+        # The empty namespace stands for cluster-scoped candidates, which can own objects in every namespace.
+        low_risk = set() if "" in high_risk else {key.namespace for key, _uid in candidates} - high_risk - {""}
+        blockers: dict[str, Reason] = {}
+
+        def search(kind: GroupKind, namespace: str) -> None:
+            for protected in self._cluster.list_metadata(kind, namespace):
+                metadata = protected["metadata"]
+                key = ObjectKey(*kind, metadata.get("namespace") or "", metadata["name"])
+                for uid in uids.intersection(self._walk_owners(metadata.get("ownerReferences"), key.namespace)):
+                    blockers.setdefault(uid, Reason(Code.CASCADES_TO_PROTECTED, object=key))
+
+        for kind in sorted(PROTECTED_KINDS):
+            resource = self._cluster.discovery.find_preferred(*kind)
+            if "" in high_risk:
+                search(kind, "")
+            elif resource and resource.namespaced:
+                for namespace in sorted(high_risk):
+                    search(kind, namespace)
+        for namespace in sorted(low_risk):
             try:
-                for kind, owned in self._claims(namespace):
-                    self._note(kind, owned, wanted, found)
+                search(_PVC, namespace)
             except ApiError as error:
-                if not error.forbidden:
+                if not error.is_forbidden:
                     raise
                 self.warnings.append(
-                    f"a claim in namespace {namespace} would go with it, should it own one: {error.message}"
+                    f"cannot check whether the object owns a PVC in namespace {namespace}: {error.message}"
                 )
-        return found
+        return blockers
 
-    def _note(self, kind: str, owned: Manifest, wanted: set[str], found: dict[str, str]) -> None:
-        metadata = owned["metadata"]
-        for uid in self._above(metadata.get("ownerReferences"), metadata.get("namespace") or ""):
-            if uid in wanted:
-                place = f"{metadata['namespace']}/" if metadata.get("namespace") else ""
-                found.setdefault(uid, f"{kind} {place}{metadata['name']} would go with it: it is its owner")
-
-    def _claims(self, namespace: str) -> Iterator[tuple[str, Manifest]]:
-        """Metadata of the claims in a namespace."""
-        kind = "PersistentVolumeClaim"
-        if resource := self.session.discovery.preferred("", kind):
-            items, _version = self.session.acting.list_all(path_of(resource, namespace), metadata_only=True)
-            yield from ((kind, item) for item in items)
-
-    def _protected(self, namespaces: set[str]) -> Iterator[tuple[str, Manifest]]:
-        """Metadata of the protected objects that something in these namespaces (or, if empty, in none) may own."""
-        for group, kind in sorted(PROTECTED_KINDS) if namespaces else ():
-            resource = self.session.discovery.preferred(group, kind)
-            if resource is None or not (resource.namespaced or "" in namespaces):
-                continue
-            for namespace in [""] if "" in namespaces else sorted(namespaces):
-                items, _version = self.session.acting.list_all(path_of(resource, namespace), metadata_only=True)
-                yield from ((kind, item) for item in items)
-
-    def _above(self, references: list[dict[str, Any]] | None, namespace: str, depth: int = 0) -> Iterator[str]:
-        """The uids of all owners of an object, direct or not.
-
-        :param references: of the object, which is in that namespace.
-        """
+    def _walk_owners(self, references: list[dict[str, Any]] | None, namespace: str, depth: int = 0) -> Iterator[str]:
+        """Yield the UIDs of the direct and indirect owners."""
         for reference in references or []:
-            # A claim of a pod is one that its pod template asks to end with the pod.
-            if depth > _MOST_OWNERS or reference.get("kind") == "Pod":
-                continue
-            yield reference["uid"]
-            yield from self._above(self._owners_of(reference, namespace), namespace, depth + 1)
+            # A PVC that a Pod owns is an ephemeral volume, which is meant to be deleted with the Pod.
+            if depth <= _MAX_OWNER_DEPTH and reference.get("kind") != "Pod":
+                yield reference["uid"]
+                yield from self._walk_owners(self._get_owner_references(reference, namespace), namespace, depth + 1)
 
-    def _owners_of(self, reference: dict[str, Any], namespace: str) -> list[dict[str, Any]]:
+    def _get_owner_references(self, reference: dict[str, Any], namespace: str) -> list[dict[str, Any]]:
         group, version = split_api_version(str(reference.get("apiVersion")))
-        resource = self.session.discovery.find(group, version, str(reference.get("kind")))
+        resource = self._cluster.discovery.find(group, version, str(reference.get("kind")))
         if resource is None:
             return []
-        path = path_of(resource, namespace, str(reference.get("name")))
-        if path not in self._owners:
-            live = self.session.acting.find(path)
-            self._owners[path] = (live or {"metadata": {}})["metadata"].get("ownerReferences") or []
-        return self._owners[path]
+        path = build_api_path(resource, namespace, str(reference.get("name")))
+        if path not in self._owner_references:
+            owner: Manifest = self._cluster.client.get_or_none(path) or {"metadata": {}}
+            self._owner_references[path] = owner["metadata"].get("ownerReferences") or []
+        return self._owner_references[path]

@@ -1,6 +1,6 @@
-"""In which order objects are deleted: the order of applying, inverted, and what only counts when something goes.
+"""Compute the deletion order: the reverse of the apply order, plus rules that apply only to deletions.
 
-What finishes an object (its operator, with its rights) has to outlive it, or its finalizers hold it for ever.
+An operator and its permissions must be deleted after the custom resources, because the operator removes the finalizers.
 """
 
 from __future__ import annotations
@@ -12,117 +12,123 @@ from ...addon.bundle import Footprint
 from ...common.dag import Edge
 from ...common.errors import GraphError
 from ...common.names import DEPENDS_ON_ANNOTATION
-from ...k8s.manifest.graph import ObjectOrder
-from ...k8s.manifest.kinds import API_SERVICE, RBAC_KINDS, RUNS_PODS, WEBHOOK_CONFIGURATIONS
-from ...k8s.manifest.objects import GroupKind, Manifest, ObjectKey, mapping_of
+from ...k8s.manifest.graph import ObjectGraph
+from ...k8s.manifest.kinds import API_SERVICE, RBAC_KINDS, WEBHOOK_CONFIGURATION_KINDS, WORKLOAD_KINDS
+from ...k8s.manifest.objects import GroupKind, Manifest, ObjectKey, as_dict
 
-_RIGHTS = RBAC_KINDS | {("", "ServiceAccount")}
-_RUNNING = RUNS_PODS | {("", "Service")}
-"""What an operator or a server consists of."""
+_PERMISSION_KINDS = RBAC_KINDS | {("", "ServiceAccount")}
+_SERVER_KINDS = WORKLOAD_KINDS | {("", "Service")}
 
 _Rule = tuple[list[ObjectKey], list[ObjectKey], str]
-"""What goes first, and then what, and why."""
+"""The objects to delete earlier, the objects to delete later, and the reason."""
 
-_After = dict[ObjectKey, dict[ObjectKey, str]]
-"""What each object is deleted after, with the reason."""
+_Predecessors = dict[ObjectKey, dict[ObjectKey, str]]
+"""For each object, the objects to delete before it, with the reason."""
 
 
-def deletion_edges(
-    manifests: Mapping[ObjectKey, Manifest], custom: Collection[GroupKind], uninstalled: Footprint | None = None
+def build_deletion_edges(
+    manifests: Mapping[ObjectKey, Manifest],
+    custom_kinds: Collection[GroupKind],
+    uninstall_footprint: Footprint | None = None,
 ) -> dict[ObjectKey, list[Edge[ObjectKey]]]:
-    """For each object the edges to those that have to be gone before it is deleted; they close no cycle.
+    """Return the edges from each object to the objects that must be deleted before it. The result has no cycles.
 
-    :param manifests: the live objects that are to be deleted.
-    :param custom: the kinds among them that a CustomResourceDefinition defines.
-    :param uninstalled: of the applied version, when all of the add-on goes.
+    Args:
+        manifests: The live objects to delete.
+        custom_kinds: The kinds that have a CRD.
+        uninstall_footprint: For an uninstall, the objects and dependencies that the applied revision recorded.
     """
-    after = _inverted(manifests)
-    reach = _Reach(after)
-    rules = list(_rules(manifests, custom))
-    if uninstalled:
-        rules = [*_as_applied(manifests, uninstalled), *rules, _interceptors_first(manifests)]
-    for firsts, thens, reason in rules:
-        for then in thens:
-            # What people ordered by annotation counts more than these rules.
-            possible = [first for first in firsts if first != then and not reach.comes_after(first, then)]
-            for first in possible:
-                after[then].setdefault(first, reason)
-            reach.add(then, possible)
-    return {key: [Edge(other, reason, need="ready") for other, reason in found.items()] for key, found in after.items()}
+    predecessors = _reverse_apply_order(manifests)
+    closure = _TransitiveClosure(predecessors)
+    rules = list(_infer_rules(manifests, custom_kinds))
+    if uninstall_footprint:
+        rules = [*_list_footprint_rules(manifests, uninstall_footprint), *rules, _build_extension_rule(manifests)]
+    for earlier, later, reason in rules:
+        for key in later:
+            # Existing edges, including depends-on annotations, take precedence over a rule.
+            allowed = [other for other in earlier if other != key and not closure.comes_after(other, key)]
+            for other in allowed:
+                predecessors[key].setdefault(other, reason)
+            closure.add(key, allowed)
+    return {
+        key: [Edge(other, reason, requirement="ready") for other, reason in reasons.items()]
+        for key, reasons in predecessors.items()
+    }
 
 
-def _inverted(manifests: Mapping[ObjectKey, Manifest]) -> _After:
-    """What is applied after an object is deleted before it. Annotations of live objects may say anything by now."""
-    for each in (manifests, {key: _without_annotation(manifest) for key, manifest in manifests.items()}):
-        after: _After = {key: {} for key in manifests}
+def _reverse_apply_order(manifests: Mapping[ObjectKey, Manifest]) -> _Predecessors:
+    predecessors: _Predecessors = {key: {} for key in manifests}
+    # The annotations of live objects may have been edited. An invalid annotation must not block the deletion.
+    for objects in (manifests.values(), map(_without_depends_on, manifests.values())):
         try:
-            for key, edges in ObjectOrder.of(each.values()).edges.items():
-                for edge in edges:
-                    after[edge.key][key] = f"was applied after it ({edge.reason})"
+            graph = ObjectGraph.from_manifests(objects)
         except GraphError:
             continue
-        return after
-    return {key: {} for key in manifests}
+        for key, edges in graph.edges.items():
+            for edge in edges:
+                predecessors[edge.key][key] = f"dependent ({edge.reason})"
+        break
+    return predecessors
 
 
-def _without_annotation(manifest: Manifest) -> Manifest:
+def _without_depends_on(manifest: Manifest) -> Manifest:
     metadata = manifest["metadata"]
-    kept = {name: text for name, text in (metadata.get("annotations") or {}).items() if name != DEPENDS_ON_ANNOTATION}
-    return {**manifest, "metadata": {**metadata, "annotations": kept}}
+    annotations = dict(metadata.get("annotations") or {})
+    annotations.pop(DEPENDS_ON_ANNOTATION, None)
+    return {**manifest, "metadata": {**metadata, "annotations": annotations}}
 
 
-def _rules(manifests: Mapping[ObjectKey, Manifest], custom: Collection[GroupKind]) -> Iterator[_Rule]:
-    made = [key for key in manifests if key.group_kind in custom]
-    running = [key for key in manifests if key.group_kind in _RUNNING]
-    rights = [key for key in manifests if key.group_kind in _RIGHTS]
-    workloads = [key for key in running if key.group_kind in RUNS_PODS]
-    yield made, [*running, *rights], "may be finished by it"
-    yield workloads, rights, "may use its rights"
-    for service, manifest in manifests.items():
-        if service.group_kind == API_SERVICE:
-            group = mapping_of(manifest.get("spec")).get("group")
-            yield [key for key in manifests if key.group == group], [service], "is served by it"
-            yield [service], running, "may be answered by it"
+def _infer_rules(manifests: Mapping[ObjectKey, Manifest], custom_kinds: Collection[GroupKind]) -> Iterator[_Rule]:
+    def select(kinds: Collection[GroupKind]) -> list[ObjectKey]:
+        return [key for key in manifests if key.group_kind in kinds]
+
+    servers, permissions = select(_SERVER_KINDS), select(_PERMISSION_KINDS)
+    yield select(custom_kinds), [*servers, *permissions], "custom resource"
+    yield select(WORKLOAD_KINDS), permissions, "workload permissions"
+    for api_service in select([API_SERVICE]):
+        group = as_dict(manifests[api_service].get("spec")).get("group")
+        yield [key for key in manifests if key.group == group], [api_service], "aggregated API"
+        yield [api_service], servers, "APIService backend"
 
 
-def _as_applied(going: Collection[ObjectKey], footprint: Footprint) -> Iterator[_Rule]:
-    """The edges of the applied version: live objects may have lost some, and what is kept may have told others."""
-    for one in footprint.objects:
-        if one.key in going:
-            yield [one.key], [blocker for blocker in one.blockers if blocker in going], "was applied after it"
+def _list_footprint_rules(keys: Collection[ObjectKey], footprint: Footprint) -> Iterator[_Rule]:
+    """Yield the edges of the applied revision. Some edges cannot be inferred from the live objects."""
+    for installed in footprint.objects:
+        if installed.key in keys:
+            yield [installed.key], [blocker for blocker in installed.dependencies if blocker in keys], "dependent"
 
 
-def _interceptors_first(going: Collection[ObjectKey]) -> _Rule:
-    """Unanswered, a webhook refuses requests, and an APIService holds up every deletion of a namespace."""
-    first = [key for key in going if key.group_kind in {API_SERVICE, *WEBHOOK_CONFIGURATIONS}]
-    return first, [key for key in going if key not in first], "may be needed to answer it"
+def _build_extension_rule(keys: Collection[ObjectKey]) -> _Rule:
+    """Delete webhooks and APIServices first. Without a backend, they reject requests and block namespace deletion."""
+    extensions = [key for key in keys if key.group_kind in {API_SERVICE, *WEBHOOK_CONFIGURATION_KINDS}]
+    return extensions, [key for key in keys if key not in extensions], "webhook or APIService"
 
 
-class _Reach:
-    """What each object is deleted after, directly or through others: a bit for each, in one number per object.
+class _TransitiveClosure:
+    """The direct and indirect predecessors of each object, as bit sets.
 
-    Looked up, not searched for: with a thousand objects of an operator there are a million pairs to ask about.
+    A search per query would be too slow, because an operator with a thousand objects needs a million queries.
     """
 
-    def __init__(self, after: _After) -> None:
-        self._bits = {key: 1 << number for number, key in enumerate(after)}
-        self._before = dict.fromkeys(after, 0)
-        for key in graphlib.TopologicalSorter(after).static_order():
-            self._before[key] = self._with(after[key])
+    def __init__(self, predecessors: _Predecessors) -> None:
+        self._bits = {key: 1 << index for index, key in enumerate(predecessors)}
+        self._ancestors = dict.fromkeys(predecessors, 0)
+        for key in graphlib.TopologicalSorter(predecessors).static_order():
+            self._ancestors[key] = self._with_ancestors(predecessors[key])
 
     def comes_after(self, key: ObjectKey, other: ObjectKey) -> bool:
-        return bool(self._before[key] & self._bits[other])
+        return bool(self._ancestors[key] & self._bits[other])
 
-    def add(self, then: ObjectKey, firsts: Iterable[ObjectKey]) -> None:
-        """From now on ``then``, and what comes after it, comes after these, none of which comes after ``then``."""
-        more, bit = self._with(firsts), self._bits[then]
-        for key, before in self._before.items():
-            if before & bit:
-                self._before[key] = before | more
-        self._before[then] |= more
+    def add(self, key: ObjectKey, predecessors: Iterable[ObjectKey]) -> None:
+        """Add predecessors to an object. No new predecessor may come after the object."""
+        added, bit = self._with_ancestors(predecessors), self._bits[key]
+        for other, ancestors in self._ancestors.items():
+            if ancestors & bit:
+                self._ancestors[other] = ancestors | added
+        self._ancestors[key] |= added
 
-    def _with(self, keys: Iterable[ObjectKey]) -> int:
-        found = 0
+    def _with_ancestors(self, keys: Iterable[ObjectKey]) -> int:
+        bits = 0
         for key in keys:
-            found |= self._bits[key] | self._before[key]
-        return found
+            bits |= self._bits[key] | self._ancestors[key]
+        return bits

@@ -1,296 +1,268 @@
-"""Deletes what left the source, with proof: the very object of the inventory, still labelled as this add-on's.
+"""Delete the objects that were removed from the source, in reverse dependency order.
 
-What is protected, kept by a policy or claimed by another add-on is no prune item at all: the plan reports it as kept.
-An object goes when what was applied after it is gone; what does not go is told with what holds it, and the next run
-goes on from there.
+The plan has already excluded the objects to keep. Each object is checked again immediately before its deletion: it must
+have the planned UID, still have the add-on's label, and pass the retention filters.
 """
 
 from __future__ import annotations
 
 import threading
-from dataclasses import dataclass, field
-from functools import cached_property
+from collections.abc import Mapping
+from functools import partial
 
-from ...addon.plan import Plan, PlanItem
-from ...addon.result import ObjectResult, Outcome
+from ...addon.plan import ObjectReason, Plan, PlanItem
+from ...addon.result import AddonResult
 from ...common.dag import Edge, Graph, Node, NodeResult
 from ...common.errors import AddonError, PlanError
-from ...common.progress import Pace
-from ...common.text import listed
-from ...k8s.api.delete import Departures, delete_as_seen
-from ...k8s.api.discovery import path_of
+from ...common.progress import ProgressThrottle
+from ...common.reasons import Code, Reason
+from ...common.text import format_list
+from ...k8s.api.delete import DeletionTracker, delete_if
 from ...k8s.api.errors import ApiError
-from ...k8s.api.lease import Renewal
-from ...k8s.api.snapshot import ObjectMetadata
-from ...k8s.manifest.graph import rank_of
-from ...k8s.manifest.kinds import NEEDED_BY_PODS
-from ...k8s.manifest.objects import Manifest, ObjectKey, mapping_of
-from ..drift.fingerprints import definition_name
-from ..run.context import Progress, Session, failure_kept
-from ..run.dependencies import plan_past_gates
-from ..run.lock import held
-from ..run.store import write_ahead
-from .cascade import TakenAlong
-from .filters import cascade_of, no_longer_ours, obstacle_in_itself
-from .order import deletion_edges
+from ...k8s.api.lease import LeaseRenewer
+from ...k8s.manifest.graph import get_apply_rank
+from ...k8s.manifest.kinds import POD_DEPENDENCY_KINDS
+from ...k8s.manifest.objects import Manifest, ObjectKey, as_dict, join_api_version
+from ..run.context import AddonContext
+from ..run.lock import hold_lock
+from ..run.workspace import Intent
+from ..run.write_ahead import write_status_ahead
+from .cascade import CascadeChecker
+from .filters import DeletionCandidate, find_ownership_loss, find_retention_reason, get_propagation_policy
+from .order import build_deletion_edges
 
-_KEPT_NEXT = "it was not deleted; the next run looks again, and keeps it while that holds"
-_NEEDED = "pods of the version before may need it, and the new one is not ready"
-_END = ObjectKey("", "", "", "")
-"""Comes after everything in the graph: a node is waited for until it is gone only when another one needs that."""
+_MAX_LISTED = 3
+
+_FINAL_NODE = ObjectKey("", "", "", "")
+"""A node that depends on all objects, because the graph waits for a deletion only if another node requires it."""
 
 
-def prune(session: Session, name: str, progress: Progress) -> list[PlanItem]:
-    """Delete what the plan says; returns the items that were deleted, or are being deleted.
+def prune(addon: AddonContext) -> list[PlanItem]:
+    """Delete the plan's stale objects, and return the items that were deleted.
 
-    :raises PlanError: when a gate holds the plan back, or an object can't be deleted or does not go; all others are.
+    Raises:
+        PlanError: A gate stops the plan, or a deletion fails or times out. Unrelated objects are still deleted.
     """
-    plan = plan_past_gates(session, name)
-    outcome = session.directory.outcome(name)
-    outcome.kept = kept_objects(plan, outcome)
-    session.directory.save_outcome(outcome)
-    items = due_deletions(plan, outcome)
+    plan, bundle = addon.require_unblocked_plan()
+    with addon.edit_result() as result:
+        result.kept = list_kept_objects(plan, result)
+    items = list_pending_deletions(plan, result)
     if not items:
         return []
-    with failure_kept(session, name), held(session, name) as renewal:
-        write_ahead(session, name)
-        with Departures(session.acting, session.timeouts.deletion_poll) as departures:
-            return _Deletion(session, name, items, renewal, departures, progress).run()
+    with addon.capture_failure(), hold_lock(addon) as renewer:
+        write_status_ahead(addon, plan, bundle)
+        return delete_objects(addon, items, renewer)
 
 
-def prune_first(session: Session, name: str, items: list[PlanItem], renewal: Renewal, progress: Progress) -> None:
-    """Delete what stands in the way of applying; the inventory is written ahead and the lock held.
-
-    :raises PlanError: as ``prune``.
-    """
-    with Departures(session.acting, session.timeouts.deletion_poll) as departures:
-        _Deletion(session, name, items, renewal, departures, progress).run()
+def delete_objects(addon: AddonContext, items: list[PlanItem], renewer: LeaseRenewer) -> list[PlanItem]:
+    """Delete these items as `prune` does. The caller holds the lock and has called `write_status_ahead`."""
+    with DeletionTracker(addon.cluster.client, addon.cluster.timeouts.deletion_poll) as tracker:
+        return _Pruner(addon, items, renewer, tracker).run()
 
 
-def prunable(plan: Plan, outcome: Outcome) -> list[PlanItem]:
-    """Prune items without those whose uid was just applied: one object can be served in two API groups (observed)."""
-    done = {item.key for item in outcome.pruned}
-    applied = {item.facts.uid for item in outcome.applied} | {
+def list_prune_candidates(plan: Plan, result: AddonResult) -> list[PlanItem]:
+    """List the prune items that remain. Applied UIDs are excluded, because two API groups can serve one object."""
+    pruned = set(result.pruned)
+    applied_uids = {item.applied_state.uid for item in result.applied} | {
         uid
         for item in plan.items
         if item.action not in ("prune", "keep")
-        for uid in (item.uid, item.facts.uid if item.facts else "")
+        for uid in (item.live.uid, item.applied_state.uid if item.applied_state else "")
     }
-    return [item for item in plan.with_action("prune") if item.key not in done and item.uid not in applied]
+    items = plan.filter_by_action("prune")
+    return [item for item in items if item.key not in pruned and item.live.uid not in applied_uids]
 
 
-def due_deletions(plan: Plan, outcome: Outcome) -> list[PlanItem]:
-    """What ``prune`` deletes now, in the order of the plan."""
-    return [item for item in prunable(plan, outcome) if not _is_spared(item, outcome)]
+def list_pending_deletions(plan: Plan, result: AddonResult) -> list[PlanItem]:
+    """List the items that `prune` would delete now, in plan order."""
+    return [item for item in list_prune_candidates(plan, result) if not _is_needed_by_old_pods(item, result)]
 
 
-def kept_objects(plan: Plan, outcome: Outcome) -> list[ObjectResult]:
-    """What left the source and stays, with the reason: by the plan, or until the add-on is ready."""
-    planned = [ObjectResult(item.key, item.reason) for item in plan.with_action("keep")]
-    return planned + [ObjectResult(item.key, _NEEDED) for item in prunable(plan, outcome) if _is_spared(item, outcome)]
+def list_kept_objects(plan: Plan, result: AddonResult) -> list[ObjectReason]:
+    """List the stale objects that the plan keeps, and the stale objects that stay until the add-on is ready."""
+    needed = [item for item in list_prune_candidates(plan, result) if _is_needed_by_old_pods(item, result)]
+    return [*plan.kept, *(ObjectReason(item.key, Reason(Code.NEEDED_BY_OLD_PODS)) for item in needed)]
 
 
-def _is_spared(item: PlanItem, outcome: Outcome) -> bool:
-    """Whether the pods of the version before may need it: they do the work while the new one is not ready."""
-    return bool(outcome.unready) and item.key.group_kind in NEEDED_BY_PODS
+class _Pruner:
+    """The state of one pass over the objects to delete."""
 
-
-@dataclass
-class _Deletion:
-    session: Session
-    name: str
-    items: list[PlanItem]
-    renewal: Renewal
-    departures: Departures
-    progress: Progress
-    _deleted: set[ObjectKey] = field(default_factory=set)
-    _gone: list[ObjectKey] = field(default_factory=list)
-    _notes: list[str] = field(default_factory=list)
-    _namespaces: dict[str, bool] = field(default_factory=dict)
-    _mutex: threading.Lock = field(default_factory=threading.Lock)
-    _done: int = 0
-
-    def __post_init__(self) -> None:
-        self._pace = Pace(self.session.timeouts.progress)
+    def __init__(
+        self, addon: AddonContext, items: list[PlanItem], renewer: LeaseRenewer, tracker: DeletionTracker
+    ) -> None:
+        self._addon = addon
+        self._cluster = addon.cluster
+        self._items = items
+        self._renewer = renewer
+        self._tracker = tracker
+        self._inventory = addon.resource.inventory
+        self._is_uninstall = addon.intent is Intent.UNINSTALL
+        limit = addon.cluster.timeouts.deletion
+        wait = addon.definition.wait or limit
+        self._timeout = wait if self._is_uninstall else min(limit, wait)
+        self._throttle = ProgressThrottle(addon.cluster.timeouts.progress)
+        self._finished_count = 0
+        # This lock guards the attributes below.
+        self._lock = threading.Lock()
+        self._deleted: set[ObjectKey] = set()
+        self._missing: list[ObjectKey] = []
+        self._released: list[ObjectReason] = []
+        self._terminating: dict[str, bool] = {}
 
     def run(self) -> list[PlanItem]:
-        """Delete along the graph of the live objects, each when what has to go before is gone."""
-        self.renewal.check()
+        self._renewer.raise_if_lost()
         try:
-            live = self._live()
-            keeping = TakenAlong(self.session).by_uid([(item.key, item.uid) for item in self.items])
-            custom = {key.group_kind for key in live if definition_name(self.session, key.group, key.kind)}
-            bundle = self.session.directory.bundle(self.name) if self._uninstalls else None
-            edges = deletion_edges(live, custom, bundle.footprint if bundle else None)
-            graph: Graph[ObjectKey, None] = Graph()
-            for item in self.items:
-                if item.key in live:
-                    graph.add(self._node(item, edges[item.key], keeping.get(item.uid, "")))
-            graph.add(Node(_END, run=lambda: None, after=[Edge(key, need="ready") for key in live]))
-            results = graph.run(
-                self.session.info.options.workers, self.renewal.lost, self._one_more, self.session.timeouts.poll
-            )
-            results.pop(_END)
+            graph = self._build_graph(self._read_live_objects())
+            workers, poll_interval = self._addon.info.options.workers, self._cluster.timeouts.poll
+            results = graph.run(workers, self._renewer.lost, self._on_done, poll_interval)
+            del results[_FINAL_NODE]
         finally:
-            self._save()
-        self.renewal.check()
+            # Use plan order, so that the result matches check mode.
+            pruned = [item for item in self._items if item.key in self._deleted]
+            self._save_result([item.key for item in pruned])
+        self._renewer.raise_if_lost()
         if any(result.state == "failed" for result in results.values()):
-            raise _failure(self.name, results)
-        return self._pruned
+            raise _build_error(results)
+        return pruned
 
-    @property
-    def _uninstalls(self) -> bool:
-        return self.name in self.session.info.uninstalls
-
-    @property
-    def _pruned(self) -> list[PlanItem]:
-        """In the order of the plan, as check mode tells them, whichever answer came first."""
-        return [item for item in self.items if item.key in self._deleted]
-
-    def _live(self) -> dict[ObjectKey, Manifest]:
-        """The objects as they are now; of what can't be read only the identity, since its deletion will fail."""
-
+    def _read_live_objects(self) -> dict[ObjectKey, Manifest]:
         def read(item: PlanItem) -> Manifest | None:
             try:
-                return self.session.acting.find(self._path(item))
+                return self._cluster.client.get_or_none(self._get_path(item))
             except AddonError:
-                return _nameless(item)
+                # Keep the object in the graph, so that its deletion reports the error.
+                key = item.key
+                metadata = {"namespace": key.namespace, "name": key.name}
+                return {"apiVersion": join_api_version(key.group, item.version), "kind": key.kind, "metadata": metadata}
 
-        found = zip(self.items, self.session.each(read, self.items), strict=True)
-        live = {item.key: manifest for item, manifest in found if manifest is not None}
-        self._gone += [item.key for item in self.items if item.key not in live]
+        manifests = self._cluster.map_parallel(read, self._items)
+        # An admission webhook may include the object's content in its error message.
+        self._addon.redactor.learn(manifests)
+        live = {item.key: manifest for item, manifest in zip(self._items, manifests, strict=True) if manifest}
+        self._missing += [item.key for item in self._items if item.key not in live]
         return live
 
-    def _node(self, item: PlanItem, after: list[Edge[ObjectKey]], keeping: str) -> Node[ObjectKey, None]:
-        entry = self.session.record(self.name).inventory.entries.get(item.key)
-        again = entry is not None and entry.state == "pruning"
+    def _build_graph(self, live: Mapping[ObjectKey, Manifest]) -> Graph[ObjectKey, None]:
+        blockers = CascadeChecker(self._cluster).find_blockers([(item.key, item.live.uid) for item in self._items])
+        custom_kinds = {key.group_kind for key in live if self._cluster.get_crd_revision(key.group_kind)}
+        bundle = self._addon.bundle if self._is_uninstall else None
+        edges = build_deletion_edges(live, custom_kinds, bundle.footprint if bundle else None)
+        graph: Graph[ObjectKey, None] = Graph()
+        for item in self._items:
+            if (key := item.key) in live:
+                delete = partial(self._delete, item, blockers.get(item.live.uid))
+                graph.add(Node(key, delete, edges[key], -get_apply_rank(key), partial(self._check_deleted, key)))
+        graph.add(Node(_FINAL_NODE, lambda: None, [Edge(key, requirement="ready") for key in live]))
+        return graph
 
-        def run() -> None:
-            if keeping:
-                raise PlanError(keeping, hint=_KEPT_NEXT)
-            self._delete(item)
+    def _delete(self, item: PlanItem, cascade_blocker: Reason | None) -> None:
+        if cascade_blocker:
+            raise _build_kept_error(cascade_blocker)
+        path, policy = self._get_path(item), item.propagation_policy or get_propagation_policy(item.key)
+        ownership_loss: Reason | None = None
 
-        def wait(seconds: float) -> bool:
-            self._tell()
-            if self.departures.gone(item.key):
-                return True
-            if seconds > (self.session.timeouts.repeated_deletion if again else self._seconds):
-                raise self._stuck(item, seconds)
-            return False
-
-        return Node(item.key, run, after, rank=-rank_of(item.key), wait=wait)
-
-    @cached_property
-    def _seconds(self) -> float:
-        """How long an object may take to go: as long as others may take to become ready; in a sync at most a minute."""
-        limit = self.session.timeouts.deletion
-        wait = float(self.session.directory.definition(self.name).definition.wait or limit)
-        return wait if self._uninstalls else min(limit, wait)
-
-    def _stuck(self, item: PlanItem, seconds: float) -> PlanError:
-        finalizers = self.departures.finalizers(item.key)
-        others = [name for name in finalizers if name != "foregroundDeletion"]
-        why, hint = "", "the next run goes on"
-        if others:
-            why = f"; waits for finalizers {', '.join(others)}"
-            hint = f"the controller that set them has to remove them, see if it runs; {hint}"
-        elif finalizers:
-            why = "; waits for its dependents (finalizer foregroundDeletion)"
-            hint = f"look at its pods; {hint}"
-        place = f" with namespace {item.key.namespace}" if self._terminating(item.key.namespace) else ""
-        return PlanError(f"is still there {seconds:.0f} s after it was deleted{place}{why}", hint=hint)
-
-    def _delete(self, item: PlanItem) -> None:
-        """Look at the object once more, then delete exactly that one.
-
-        :raises PlanError: it is not the one that was planned any more. :raises ApiError: the server refuses.
-        """
-        path, cascade = self._path(item), item.cascade or cascade_of(item.key)
-        seen: Manifest | None = None
-        note = ""
-
-        def is_to_go(live: Manifest) -> bool:
-            nonlocal seen, note
-            seen, metadata = live, ObjectMetadata.of(item.key.group, item.key.kind, live)
-            if note := no_longer_ours(self.name, metadata, item.uid):
+        def should_delete(live: Manifest) -> bool:
+            nonlocal ownership_loss
+            candidate = DeletionCandidate.from_live(item.key, live, policy)
+            if ownership_loss := find_ownership_loss(self._addon.name, candidate.metadata, item.live.uid):
                 return False
-            if metadata.uid != item.uid:
-                raise PlanError("was deleted and made again since the plan was made", hint=_KEPT_NEXT)
-            if reason := obstacle_in_itself(item.key, metadata, cascade, lambda: live):
-                raise PlanError(reason, hint=_KEPT_NEXT)
-            return not (metadata.deletion_timestamp or self._terminating(item.key.namespace))
+            if candidate.metadata.uid != item.live.uid:
+                raise _build_kept_error(Reason(Code.UID_CHANGED))
+            if reason := find_retention_reason(candidate):
+                raise _build_kept_error(reason)
+            return not (candidate.metadata.deletion_timestamp or self._is_terminating(item.key.namespace))
 
-        try:
-            left = delete_as_seen(self.session.acting, path, is_to_go, cascade)
-        except ApiError as error:
-            mask = self.session.mask(self.name).with_secrets_of([seen] if seen else [])
-            error.message = mask.text(error.message)
-            raise
-        with self._mutex:
-            if left is None or note:
-                self._gone.append(item.key)
-                self._notes += [f"{item.key}: {note}"] if note else []
+        response = delete_if(self._cluster.client, path, should_delete, policy)
+        with self._lock:
+            if ownership_loss:
+                self._released.append(ObjectReason(item.key, ownership_loss))
+            if ownership_loss or response is None:
+                self._missing.append(item.key)
                 return
             self._deleted.add(item.key)
-            if (metadata := mapping_of(mapping_of(left).get("metadata"))).get("uid") == item.uid:
-                self.departures.follow(item.key, path, metadata)
+            if (metadata := as_dict(as_dict(response).get("metadata"))).get("uid") == item.live.uid:
+                self._tracker.track(item.key, path, metadata)
 
-    def _terminating(self, namespace: str) -> bool:
-        """Whether a namespace is being deleted: then all in it is, too."""
+    def _check_deleted(self, key: ObjectKey, elapsed: float) -> bool:
+        self._report_progress()
+        if self._tracker.is_deleted(key):
+            return True
+        entry = self._inventory.entries.get(key)
+        is_repeated = entry is not None and entry.state == "pruning"
+        if elapsed > (self._cluster.timeouts.repeated_deletion if is_repeated else self._timeout):
+            raise self._build_timeout_error(key, elapsed)
+        return False
+
+    def _build_timeout_error(self, key: ObjectKey, elapsed: float) -> PlanError:
+        namespace = f" with namespace {key.namespace}" if self._is_terminating(key.namespace) else ""
+        message = f"the object is still being deleted{namespace} after {elapsed:.0f}s"
+        finalizers = self._tracker.get_finalizers(key)
+        if names := ", ".join(name for name in finalizers if name != "foregroundDeletion"):
+            hint = "check that the controller that removes the finalizers is running, then sync again"
+            return PlanError(f"{message} (finalizers: {names})", hint=hint)
+        if finalizers:
+            hint = "check why the object's pods do not terminate, then sync again"
+            return PlanError(f"{message} (waiting for dependent objects; finalizer: foregroundDeletion)", hint=hint)
+        return PlanError(message, hint="sync again to keep waiting")
+
+    def _is_terminating(self, namespace: str) -> bool:
         if not namespace:
             return False
-        with self._mutex:
-            if namespace not in self._namespaces:
+        with self._lock:
+            if namespace not in self._terminating:
                 try:
-                    live = self.session.acting.find(f"/api/v1/namespaces/{namespace}")
+                    live = self._cluster.get_namespace(namespace)
                 except ApiError:
-                    # Who may not read it gets on without.
+                    # Pruning does not require permission to read the namespace.
                     live = None
-                self._namespaces[namespace] = bool(live and live["metadata"].get("deletionTimestamp"))
-            return self._namespaces[namespace]
+                self._terminating[namespace] = bool(live and live["metadata"].get("deletionTimestamp"))
+            return self._terminating[namespace]
 
-    def _path(self, item: PlanItem) -> str:
-        """:raises PlanError: its kind is not served any more."""
-        key = item.key
-        resource = self.session.discovery.nearest(key.group, item.version, key.kind)
-        if resource is None:
-            raise PlanError("its kind is not served any more", hint="run again")
-        return path_of(resource, key.namespace, key.name)
+    def _get_path(self, item: PlanItem) -> str:
+        path = self._cluster.find_path(item.key, item.version)
+        if path is None:
+            raise PlanError(Reason(Code.KIND_NOT_SERVED), hint="run the sync again")
+        return path
 
-    def _one_more(self, _key: ObjectKey, _result: NodeResult[None]) -> None:
-        self._done += 1
-        self._tell()
+    def _on_done(self, _key: ObjectKey, _result: NodeResult[None]) -> None:
+        self._finished_count += 1
+        self._report_progress()
 
-    def _tell(self) -> None:
-        """Tells how far the deletion is, every ``Timeouts.progress`` seconds."""
-        if self._pace.is_due():
-            waiting = listed([str(key) for key in self.departures.remaining()], 3)
-            held_up = f", waiting until these are gone: {waiting}" if waiting else ""
-            self.progress(f"{self.name}: deleted {self._done} of {len(self.items)} objects{held_up}")
+    def _report_progress(self) -> None:
+        if self._throttle.try_acquire():
+            remaining = _format_keys(self._tracker.list_remaining())
+            waiting = f", waiting for {remaining}" if remaining else ""
+            self._addon.report_progress(f"deleted {self._finished_count} of {len(self._items)} objects{waiting}")
 
-    def _save(self) -> None:
-        outcome = self.session.directory.outcome(self.name)
-        outcome.pruned += [ObjectResult(item.key) for item in self._pruned]
-        outcome.gone += sorted(self._gone)
-        outcome.gone += [item.key for item in self._pruned if self.departures.left(item.key)]
-        outcome.notes += sorted(self._notes)
-        self.session.directory.save_outcome(outcome)
+    def _save_result(self, pruned: list[ObjectKey]) -> None:
+        with self._addon.edit_result() as result:
+            result.pruned += pruned
+            result.missing_objects += [*sorted(self._missing), *filter(self._tracker.was_seen_deleted, pruned)]
+            result.released += sorted(self._released, key=lambda released: released.key)
 
 
-def _failure(name: str, results: dict[ObjectKey, NodeResult[None]]) -> AddonError:
-    """One error for all objects that failed; the first is told whole, the others by name."""
-    failed = {key: result.error for key, result in results.items() if result.state == "failed"}
-    first, *others = sorted(failed)
-    error = failed[first]
-    message = error.message if isinstance(error, AddonError) else f"failed unexpectedly ({type(error).__name__})"
-    more = f". Not deleted or not gone either: {listed([str(key) for key in others], 3)}" if others else ""
-    left = sorted(key for key, result in results.items() if result.state == "skipped")
-    waiting = f". Not tried yet, because they come after those: {listed([str(key) for key in left], 3)}" if left else ""
-    hint = error.hint if isinstance(error, AddonError) else ""
-    return PlanError(f"{message}{more}{waiting}", addon=name, subject=str(first), hint=hint)
+def _is_needed_by_old_pods(item: PlanItem, result: AddonResult) -> bool:
+    return bool(result.not_ready_message) and item.key.group_kind in POD_DEPENDENCY_KINDS
 
 
-def _nameless(item: PlanItem) -> Manifest:
-    """What is known of an object that can't be read."""
-    metadata = {"namespace": item.key.namespace, "name": item.key.name}
-    return {"apiVersion": item.key.group + "/" if item.key.group else "v1", "kind": item.key.kind, "metadata": metadata}
+def _build_kept_error(reason: Reason) -> PlanError:
+    return PlanError(f"not deleted: {reason}", hint="run the sync again to recheck the object")
+
+
+def _build_error(results: Mapping[ObjectKey, NodeResult[None]]) -> PlanError:
+    """Combine all failures into one error. Only the first one is described in full."""
+    first, *others = sorted(key for key, result in results.items() if result.state == "failed")
+    error = results[first].error
+    if not isinstance(error, AddonError):
+        # The message of an unexpected exception could contain a secret.
+        error = AddonError(f"unexpected {type(error).__name__}")
+    message = error.message
+    if others:
+        message += f". Also failed: {_format_keys(others)}"
+    if skipped := sorted(key for key, result in results.items() if result.state == "skipped"):
+        message += f". Deletion not attempted: {_format_keys(skipped)}"
+    return PlanError(message, subject=str(first), hint=error.hint, code=Code.PRUNE_FAILED)
+
+
+def _format_keys(keys: list[ObjectKey]) -> str:
+    return format_list([str(key) for key in keys], _MAX_LISTED)

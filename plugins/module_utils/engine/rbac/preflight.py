@@ -1,143 +1,136 @@
-"""Asks the API server, before anything is written, for the rights that a plan takes and a dry run does not prove.
+"""Check, before the first write, the permissions that a plan needs and that its dry runs did not prove.
 
-One question tells of an administrator; else there is one per namespace, and one per verb for what is cluster-scoped, of
-which the rules of a namespace can't tell. Each is asked once per run: the answers stand in the run directory.
+One access review recognizes an administrator. Other users need one rules review per namespace, and one access review
+per verb on cluster-scoped resources. The results are cached in the run directory.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, astuple, dataclass, field, replace
 from typing import Any
 
 from ...addon.bundle import Bundle
-from ...addon.permissions import RightsReport
-from ...addon.plan import APPLIES, Plan
-from ...k8s.api.discovery import user_of
+from ...addon.permissions import PermissionsReport
+from ...addon.plan import APPLY_ACTIONS, Plan
+from ...k8s.api.client import Client
+from ...k8s.api.discovery import Discovery, get_current_user
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.crds import is_definition
-from ...k8s.manifest.objects import Manifest, mapping_of
-from ..run.context import Session
-from ..run.dependencies import bundles_of_dependencies
-from .required import WRITES, FindResource, Need, Right, Rules, missing_by_kind, needs_of
+from ...k8s.manifest.crds import is_crd
+from ...k8s.manifest.objects import Manifest, as_dict
+from ..run.context import AddonContext
+from .required import (
+    WRITE_VERBS,
+    Permission,
+    ResourceResolver,
+    ResourceRules,
+    group_missing_permissions,
+    list_required_permissions,
+)
 
-_FILE = "rights.json"
-_REVIEWS = "/apis/authorization.k8s.io/v1"
-_EVERYTHING = Right("*", "*", "", "*")
+_CACHE_FILE = "permissions.json"
+_API_VERSION = "authorization.k8s.io/v1"
+_ALL_PERMISSIONS = Permission("*", "*", "", "*")
 
 
-def missing_rights(session: Session, made: Plan, bundle: Bundle, *, fresh: bool) -> RightsReport:
-    """Which rights the acting identity lacks to carry out the plan; none when there is nothing to do.
+def check_permissions(
+    addon: AddonContext, plan: Plan, bundles: Sequence[Bundle], *, refresh: bool
+) -> PermissionsReport:
+    """Return the permissions that the target identity lacks for the plan.
 
-    :param fresh: whether earlier answers count no more.
-    :raises ClusterError: the server does not answer.
+    `bundles` are the add-on's own bundle, followed by its dependencies' bundles. `refresh` ignores cached results.
     """
-    if session.info.reads_only or not made.pending:
-        return RightsReport()
-    due = {hook.key for hook in made.hooks.due}
-    hooks = [hook.manifest for hook in bundle.hooks if hook.key in due]
-    bundles = [bundle, *bundles_of_dependencies(session, made.name)]
-    needs = needs_of(made.items, hooks, _finder(session, (item.manifest for one in bundles for item in one.objects)))
-    if not needs:
-        return RightsReport()
-    answers = _Answers(session, fresh=fresh)
-    report = RightsReport()
-    if lacking := answers.lacking(needs):
-        writes = {need.right for need in needs if need.right.verb in WRITES}
-        # A dry run that went well took the right to write.
-        proven = any(item.action in APPLIES and item.verdict == "verified" for item in made.items)
-        only_reads = session.info.check and not proven and writes <= {need.right for need in lacking}
-        impersonated = bool(session.info.options.impersonate)
-        report = RightsReport(answers.user(), missing_by_kind(lacking), only_reads, impersonated)
-    answers.save()
+    if addon.info.read_only or not plan.pending:
+        return PermissionsReport()
+    pending = {hook.key for hook in plan.hooks.pending}
+    hooks = [hook.manifest for hook in bundles[0].hooks if hook.key in pending]
+    manifests = (source.manifest for bundle in bundles for source in bundle.objects)
+    required = list_required_permissions(plan.items, hooks, _build_resolver(addon.cluster.discovery, manifests))
+    if not required:
+        return PermissionsReport()
+    stored = None if refresh else addon.directory.read_json(_CACHE_FILE)
+    reviewer, report = _AccessReviewer.from_json(addon.cluster.client, stored or {}), PermissionsReport()
+    if missing := [entry for entry in required if not reviewer.is_allowed(entry.permission)]:
+        writes = {entry.permission for entry in required if entry.permission.verb in WRITE_VERBS}
+        # A successful dry run requires write permission.
+        can_write = any(item.verdict == "verified" for item in plan.filter_by_action("unchanged", *APPLY_ACTIONS))
+        read_only = addon.info.check_mode and not can_write and writes <= {entry.permission for entry in missing}
+        account = addon.info.options.impersonate
+        user = account or reviewer.get_user() or "the current user"
+        report = PermissionsReport(user, group_missing_permissions(missing), read_only, bool(account))
+    addon.directory.write_json(_CACHE_FILE, reviewer.to_json())
     return report
 
 
-def _finder(session: Session, brought: Iterable[Manifest]) -> FindResource:
-    coming: dict[tuple[str, str], tuple[str, bool]] = {}
-    for manifest in filter(is_definition, brought):
-        spec = mapping_of(manifest.get("spec"))
-        names = mapping_of(spec.get("names"))
-        coming[str(spec.get("group")), str(names.get("kind"))] = (
-            str(names.get("plural")),
-            spec.get("scope") == "Namespaced",
-        )
+def _build_resolver(discovery: Discovery, manifests: Iterable[Manifest]) -> ResourceResolver:
+    bundled: dict[tuple[str, str], tuple[str, bool]] = {}
+    for crd in filter(is_crd, manifests):
+        spec = as_dict(crd.get("spec"))
+        names, is_namespaced = as_dict(spec.get("names")), spec.get("scope") == "Namespaced"
+        bundled[str(spec.get("group")), str(names.get("kind"))] = (str(names.get("plural")), is_namespaced)
 
-    def find(group: str, version: str, kind: str) -> tuple[str, bool] | None:
-        resource = session.discovery.nearest(group, version, kind)
-        return (resource.plural, resource.namespaced) if resource else coming.get((group, kind))
+    def resolve(group: str, version: str, kind: str) -> tuple[str, bool] | None:
+        resource = discovery.find_or_preferred(group, version, kind)
+        return (resource.plural, resource.namespaced) if resource else bundled.get((group, kind))
 
-    return find
+    return resolve
 
 
-class _Answers:
-    """What the server said in this run of the acting identity."""
+@dataclass
+class _AccessReviewer:
+    """The reviews of one client's own permissions. Each review is sent only once."""
 
-    def __init__(self, session: Session, *, fresh: bool) -> None:
-        self._session = session
-        stored = (None if fresh else session.directory.read_json(_FILE)) or {"user": "", "rules": [], "access": []}
-        self._user: str = stored["user"]
-        self._rules: dict[str, Rules] = {place: Rules(*rules) for place, rules in stored["rules"]}
-        self._access: dict[Right, bool] = {Right(*right): allowed for right, allowed in stored["access"]}
+    client: Client
+    user: str = ""
+    rules: dict[str, ResourceRules] = field(default_factory=dict)
+    access: dict[Permission, bool] = field(default_factory=dict)
 
-    def save(self) -> None:
-        rules = [[place, [one.rules, one.incomplete]] for place, one in self._rules.items()]
-        access = [
-            [[one.group, one.resource, one.namespace, one.verb, one.name], allowed]
-            for one, allowed in self._access.items()
-        ]
-        self._session.directory.write_json(_FILE, {"user": self._user, "rules": rules, "access": access})
+    @classmethod
+    def from_json(cls, client: Client, value: dict[str, Any]) -> _AccessReviewer:
+        rules = {namespace: ResourceRules(*fields) for namespace, fields in value.get("rules", {}).items()}
+        access = {Permission(*fields): allowed for fields, allowed in value.get("access", [])}
+        return cls(client, value.get("user", ""), rules, access)
 
-    def lacking(self, needs: list[Need]) -> list[Need]:
-        if self._may(_EVERYTHING):
-            return []
-        return [need for need in needs if not self._granted(need.right)]
+    def to_json(self) -> dict[str, Any]:
+        rules = {namespace: astuple(rules) for namespace, rules in self.rules.items()}
+        access = [[astuple(permission), allowed] for permission, allowed in self.access.items()]
+        return {"user": self.user, "rules": rules, "access": access}
 
-    def user(self) -> str:
-        """Whose rights these are, in words."""
-        account = self._session.info.options.impersonate
-        if not account and not self._user:
-            self._user = user_of(self._session.acting)
-        return account or self._user or "the user of this run"
+    def get_user(self) -> str:
+        self.user = self.user or get_current_user(self.client)
+        return self.user
 
-    def _granted(self, right: Right) -> bool:
-        if right.namespace:
-            rules = self._rules_in(right.namespace)
-            if rules.grant(right) or not rules.incomplete:
-                return rules.grant(right)
-        whole = Right(right.group, right.resource, right.namespace, right.verb)
-        return self._may(whole) or (bool(right.name) and self._may(right))
+    def is_allowed(self, permission: Permission) -> bool:
+        if self._review_access(_ALL_PERMISSIONS):
+            return True
+        if permission.namespace:
+            rules = self._review_rules(permission.namespace)
+            if rules.allows(permission) or not rules.incomplete:
+                return rules.allows(permission)
+        return self._review_access(replace(permission, name="")) or self._review_access(permission)
 
-    def _rules_in(self, namespace: str) -> Rules:
-        if namespace not in self._rules:
-            status = self._ask("SelfSubjectRulesReview", {"namespace": namespace})
-            # What can't be asked counts as not known, so each right is asked for by itself.
+    def _review_rules(self, namespace: str) -> ResourceRules:
+        if namespace not in self.rules:
+            status = self._send("SelfSubjectRulesReview", {"namespace": namespace})
             incomplete = not status or bool(status.get("incomplete"))
-            self._rules[namespace] = Rules(status.get("resourceRules") or [], incomplete)
-        return self._rules[namespace]
+            self.rules[namespace] = ResourceRules(status.get("resourceRules") or [], incomplete)
+        return self.rules[namespace]
 
-    def _may(self, right: Right) -> bool:
-        if right not in self._access:
-            resource, _slash, subresource = right.resource.partition("/")
-            attributes = {
-                "group": right.group,
-                "resource": resource,
-                "subresource": subresource,
-                "namespace": right.namespace,
-                "verb": right.verb,
-                "name": right.name,
-            }
-            status = self._ask("SelfSubjectAccessReview", {"resourceAttributes": attributes})
-            # Who may not ask is not told that rights are missing: the requests themselves will tell.
-            self._access[right] = bool(status.get("allowed", right != _EVERYTHING))
-        return self._access[right]
+    def _review_access(self, permission: Permission) -> bool:
+        if permission not in self.access:
+            resource, _slash, subresource = permission.resource.partition("/")
+            attributes = asdict(permission) | {"resource": resource, "subresource": subresource}
+            status = self._send("SelfSubjectAccessReview", {"resourceAttributes": attributes})
+            # If reviews are unavailable, assume that the permission is granted. The real request fails if it is not.
+            self.access[permission] = bool(status.get("allowed", permission != _ALL_PERMISSIONS))
+        return self.access[permission]
 
-    def _ask(self, kind: str, spec: dict[str, Any]) -> dict[str, Any]:
-        """The status of a review; empty when the server refuses to make one."""
-        review = {"apiVersion": "authorization.k8s.io/v1", "kind": kind, "spec": spec}
+    def _send(self, kind: str, spec: dict[str, Any]) -> dict[str, Any]:
+        """Return the status of a review, or an empty map if the review is denied or not served."""
+        review = {"apiVersion": _API_VERSION, "kind": kind, "spec": spec}
         try:
-            status: dict[str, Any] = self._session.acting.post(f"{_REVIEWS}/{kind.lower()}s", review).body["status"]
+            return dict(self.client.post(f"/apis/{_API_VERSION}/{kind.lower()}s", review).body["status"])
         except ApiError as error:
-            if not error.forbidden and not error.kind_not_served:
+            if not error.is_forbidden and not error.is_kind_not_served:
                 raise
             return {}
-        return status

@@ -1,6 +1,7 @@
-"""Which rights it takes to carry out a plan, and which of them somebody's rules grant.
+"""List the permissions that a plan needs, and match them against RBAC rules.
 
-What a dry run proved is not asked again. Left are deletions, hooks, and what could only be simulated or was refused.
+A successful dry run proves that the user may apply the object. This module therefore covers only deletions, hooks,
+and objects whose dry run was skipped or denied.
 """
 
 from __future__ import annotations
@@ -9,29 +10,29 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from ...addon.helm_hooks import is_deleted_at, runs_to_an_end
-from ...addon.permissions import MissingRight, Purpose
+from ...addon.helm_hooks import has_delete_policy, is_job_or_pod
+from ...addon.permissions import MissingPermission, PlannedAction
 from ...addon.plan import PlanItem
-from ...k8s.manifest.objects import Manifest, ObjectKey, key_of, split_api_version
-from ...k8s.manifest.status import time_to_live
+from ...k8s.manifest.objects import Manifest, ObjectKey, get_object_key, split_api_version
+from ...k8s.manifest.status import get_job_ttl
 
-WRITES = frozenset({"create", "patch", "update", "delete"})
+WRITE_VERBS = frozenset({"create", "patch", "update", "delete"})
 
-_CHANGE = ("get", "patch")
-_CREATE = ("get", "create", "patch")
-_DELETE = ("get", "delete")
-_REPLACE = ("get", "delete", "create", "patch")
-_HOOK = ("get", "list", "watch", "create", "delete")
-_LOOK = ("get", "list", "watch")
+_READ_VERBS = ("get", "list", "watch")
 
-FindResource = Callable[[str, str, str], tuple[str, bool] | None]
-"""From group, version and kind: the word in the path, and whether it is namespaced; ``None`` when nothing knows it."""
+ResourceResolver = Callable[[str, str, str], tuple[str, bool] | None]
+"""A function from group, version and kind to the plural name and whether it is namespaced, or None if unknown."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Right:
-    """``resource`` with its subresource (``pods/log``); ``namespace`` is empty for cluster-scoped kinds, ``name`` for
-    any."""
+class Permission:
+    """A verb on a resource.
+
+    Attributes:
+        resource: The plural name with an optional subresource, such as `pods/log`.
+        namespace: Empty for a cluster-scoped resource.
+        name: Empty for all objects.
+    """
 
     group: str
     resource: str
@@ -41,100 +42,92 @@ class Right:
 
 
 @dataclass(frozen=True, slots=True)
-class Need:
-    right: Right
-    purpose: Purpose
+class RequiredPermission:
+    """A permission with the action that needs it."""
+
+    permission: Permission
+    needed_for: PlannedAction
 
 
 @dataclass(frozen=True, slots=True)
-class Rules:
-    """``resourceRules`` of a SelfSubjectRulesReview; ``incomplete`` when there may be more than it says."""
+class ResourceRules:
+    """The `resourceRules` of a SelfSubjectRulesReview. If `incomplete` is True, the user may have more permissions."""
 
     rules: list[dict[str, Any]] = field(default_factory=list)
     incomplete: bool = False
 
-    def grant(self, right: Right) -> bool:
-        return any(_grants(rule, right) for rule in self.rules)
+    def allows(self, permission: Permission) -> bool:
+        """Return True if a rule grants the permission."""
+        return any(_grants(rule, permission) for rule in self.rules)
 
 
-def _grants(rule: dict[str, Any], right: Right) -> bool:
-    names = rule.get("resourceNames") or []
+def list_required_permissions(
+    items: Iterable[PlanItem], hooks: Iterable[Manifest], resolve_resource: ResourceResolver
+) -> list[RequiredPermission]:
+    """List the unproven permissions that are needed to apply the items and run the hooks."""
+
+    def require(key: ObjectKey, version: str, action: str, verbs: tuple[str, ...]) -> Iterator[RequiredPermission]:
+        if verbs and (resource := resolve_resource(key.group, version, key.kind)):
+            plural, is_namespaced = resource
+            for verb in verbs:
+                permission = Permission(key.group, plural, key.namespace if is_namespaced else "", verb, key.name)
+                yield RequiredPermission(permission, PlannedAction(action, key))
+
+    required: list[RequiredPermission] = []
+    for item in items:
+        required += require(item.key, item.version, item.action, _list_item_verbs(item))
+    for hook in hooks:
+        key = get_object_key(hook)
+        required += require(key, split_api_version(hook["apiVersion"])[1], "hook", _list_hook_verbs(key, hook))
+        if is_job_or_pod(key):
+            required += (
+                RequiredPermission(Permission("", resource, key.namespace, verb), PlannedAction("hook", key))
+                for resource, verb in (*(("pods", verb) for verb in _READ_VERBS), ("pods/log", "get"))
+            )
+    return required
+
+
+def group_missing_permissions(required: Iterable[RequiredPermission]) -> list[MissingPermission]:
+    """Return one row per resource, namespace and set of verbs, with all actions that need it."""
+    verbs_by_action: dict[tuple[str, str, str, PlannedAction], dict[str, None]] = {}
+    for entry in required:
+        permission = entry.permission
+        target = (permission.group, permission.resource, permission.namespace, entry.needed_for)
+        verbs_by_action.setdefault(target, {})[permission.verb] = None
+    rows: dict[tuple[str, str, str, tuple[str, ...]], list[PlannedAction]] = {}
+    for (group, resource, namespace, action), verbs in verbs_by_action.items():
+        rows.setdefault((group, resource, namespace, tuple(verbs)), []).append(action)
+    return [MissingPermission(row[0], row[1], row[2], list(row[3]), rows[row]) for row in sorted(rows)]
+
+
+def _grants(rule: dict[str, Any], permission: Permission) -> bool:
+    def contains(name: str, *values: str) -> bool:
+        return not {"*", *values}.isdisjoint(rule.get(name) or [])
+
+    # In RBAC, `pods` does not include its subresources, and `*/log` matches that subresource of every resource.
+    _resource, slash, subresource = permission.resource.partition("/")
     return (
-        _among(rule.get("verbs"), right.verb)
-        and _among(rule.get("apiGroups"), right.group)
-        and _covers(rule.get("resources") or [], right.resource)
-        and (not names or right.name in names)
+        contains("verbs", permission.verb)
+        and contains("apiGroups", permission.group)
+        and contains("resources", permission.resource, f"*{slash}{subresource}")
+        and permission.name in (rule.get("resourceNames") or [permission.name])
     )
 
 
-def _among(values: list[str] | None, value: str) -> bool:
-    return value in (values or []) or "*" in (values or [])
-
-
-def _covers(resources: list[str], resource: str) -> bool:
-    """``*`` is everything, ``pods`` is not its subresources, ``*/log`` is that subresource of all (RBAC)."""
-    _resource, slash, subresource = resource.partition("/")
-    return resource in resources or "*" in resources or bool(slash and f"*/{subresource}" in resources)
-
-
-def needs_of(items: Iterable[PlanItem], hooks: Iterable[Manifest], find: FindResource) -> list[Need]:
-    """What it takes to carry out these items and to run these hooks."""
-    return [*_needs_of_items(items, find), *_needs_of_hooks(hooks, find)]
-
-
-def _needs_of_items(items: Iterable[PlanItem], find: FindResource) -> Iterator[Need]:
-    for item in items:
-        verbs = _verbs_of(item)
-        if verbs and (found := find(item.key.group, item.version, item.key.kind)):
-            yield from _needs(item.key, found, verbs, Purpose(item.action, item.key))
-
-
-def _verbs_of(item: PlanItem) -> tuple[str, ...]:
-    match item.forbidden or item.action:
+def _list_item_verbs(item: PlanItem) -> tuple[str, ...]:
+    match item.blockers.forbidden_action or item.action:
         case "prune":
-            return _DELETE
+            return ("get", "delete")
         case "replace":
-            return _REPLACE
+            return ("get", "delete", "create", "patch")
         case "create" if item.verdict != "verified":
-            return _CREATE
+            return ("get", "create", "patch")
         case "update" | "adopt" if item.verdict != "verified":
-            return _CHANGE
+            return ("get", "patch")
     return ()
 
 
-def _needs_of_hooks(hooks: Iterable[Manifest], find: FindResource) -> Iterator[Need]:
-    for hook in hooks:
-        key, version = key_of(hook), split_api_version(hook["apiVersion"])[1]
-        purpose = Purpose("hook", key)
-        if found := find(key.group, version, key.kind):
-            updated = not runs_to_an_end(key) and not is_deleted_at(hook, "before-hook-creation")
-            patched = updated or time_to_live(hook) is not None
-            yield from _needs(key, found, (*_HOOK, "patch") if patched else _HOOK, purpose)
-        if runs_to_an_end(key):
-            pods = [Right("", "pods", key.namespace, verb) for verb in _LOOK]
-            yield from (Need(right, purpose) for right in (*pods, Right("", "pods/log", key.namespace, "get")))
-
-
-def _needs(key: ObjectKey, found: tuple[str, bool], verbs: Iterable[str], purpose: Purpose) -> Iterator[Need]:
-    resource, namespaced = found
-    for verb in verbs:
-        yield Need(Right(key.group, resource, key.namespace if namespaced else "", verb, key.name), purpose)
-
-
-def missing_by_kind(needs: Iterable[Need]) -> list[MissingRight]:
-    """One row per kind, namespace and set of verbs, with all that needs it."""
-    verbs: dict[tuple[str, str, str], dict[Purpose, list[str]]] = {}
-    for need in needs:
-        right = need.right
-        purposes = verbs.setdefault((right.group, right.resource, right.namespace), {})
-        named = purposes.setdefault(need.purpose, [])
-        if right.verb not in named:
-            named.append(right.verb)
-    rows: dict[tuple[str, str, str, tuple[str, ...]], list[Purpose]] = {}
-    for place, purposes in verbs.items():
-        for purpose, named in purposes.items():
-            rows.setdefault((*place, tuple(named)), []).append(purpose)
-    return [
-        MissingRight(group, resource, namespace, list(named), purposes)
-        for (group, resource, namespace, named), purposes in sorted(rows.items(), key=lambda row: row[0])
-    ]
+def _list_hook_verbs(key: ObjectKey, hook: Manifest) -> tuple[str, ...]:
+    is_updated_in_place = not is_job_or_pod(key) and not has_delete_policy(hook, "before-hook-creation")
+    verbs = (*_READ_VERBS, "create", "delete")
+    return (*verbs, "patch") if is_updated_in_place or get_job_ttl(hook) is not None else verbs

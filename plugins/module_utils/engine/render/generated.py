@@ -1,9 +1,8 @@
-"""What a chart makes up (passwords, certificates, checksums over them), told by rendering it twice, and kept.
+"""Detect generated values, such as passwords and certificates, by comparing two renders of the same input.
 
-Where two renders of the same input differ, neither is what somebody wants: what lives in the cluster is. Everything
-else of the object is the author's, and is applied as rendered. So is what can't be told apart: kept as a whole, it
-would hide what somebody changed in the cluster. Of lists whose length is random only texts are kept; whole rules,
-subjects and containers never are.
+A field that differs between the renders keeps its live value. All other fields are applied as rendered. So is any
+value whose generated part cannot be isolated, because keeping all of it would hide drift. RBAC rules, subjects and
+containers are never kept as a whole.
 """
 
 from __future__ import annotations
@@ -17,87 +16,88 @@ from typing import Any, TypeVar
 
 from ...addon.bundle import BundleObject
 from ...common.codec import canonical_json
-from ...k8s.manifest.fieldpath import NOTHING, key_fields, key_of, title_of
+from ...k8s.manifest.fieldpath import MISSING, find_key_fields, format_list_item_key, get_list_item_key
 from ...k8s.manifest.objects import Manifest
-from .generated_text import MARKER, constant_lines, filled_lines, lines_of
+from .generated_text import (
+    GENERATED_PLACEHOLDER,
+    preserve_generated_lines,
+    replace_generated_lines,
+    split_logical_lines,
+)
 
 T = TypeVar("T")
 
 _Path = tuple[str, ...]
-"""Steps as they are displayed: ``.data``, ``[0]``, ``[name="web"]``."""
+"""The segments of a field path, such as `.data`, `[0]` or `[name="web"]`."""
 
 _NEVER_WHOLE = frozenset(
     {".rules", ".subjects", ".roleRef", ".containers", ".initContainers", ".ephemeralContainers", ".webhooks"}
 )
-"""Mappings and lists that say who may do what, and what runs: nothing in them is kept but single values."""
+"""Fields that grant permissions or run code. Only scalars inside them can keep their live value."""
 
 
-def stable(manifest: Manifest, second: Manifest | None) -> Manifest:
-    """The object with a marker for everything that is made up: equal for any two renders of one input.
-
-    :param second: the same object as another render of the same input made it, ``None`` if no different.
-    """
-    if second is None:
+def replace_generated_values(manifest: Manifest, second_render: Manifest | None) -> Manifest:
+    """Replace generated values with a placeholder, so that all renders of the same input are equal."""
+    if second_render is None:
         return manifest
-    found: Manifest = _constant((), manifest, second, _is_secret(manifest))
-    return found
+    result: Manifest = _replace_differences((), manifest, second_render, _is_secret(manifest))
+    return result
 
 
-def settled(manifest: Manifest, second: Manifest | None, live: Manifest) -> tuple[Manifest, list[str]]:
-    """The object to send when ``live`` exists: what is made up has the live value, where live has one.
-
-    :param second: as for ``stable``.
-    :return: also the fields that keep their live value, such as ``.data.password``, where that is another than the
-        rendered one. The inputs are left as they are; the result may share parts with them.
-    """
-    if second is None:
+def preserve_generated_values(
+    manifest: Manifest, second_render: Manifest | None, live: Manifest
+) -> tuple[Manifest, list[str]]:
+    """Return the object with live values in its generated fields, and the paths of the fields that this changed."""
+    if second_render is None:
         return manifest, []
-    settling = _Settling(_is_secret(manifest))
-    body: Manifest = settling.value((), manifest, second, live)
-    return body, settling.kept
+    merge = _LiveMerge(_is_secret(manifest))
+    desired: Manifest = merge.value((), manifest, second_render, live)
+    return desired, merge.kept
 
 
 def _is_secret(manifest: Manifest) -> bool:
     return (manifest.get("apiVersion"), manifest.get("kind")) == ("v1", "Secret")
 
 
-def _constant(path: _Path, first: Any, second: Any, secret: bool) -> Any:
+def _replace_differences(path: _Path, first: Any, second: Any, secret: bool) -> Any:
     if _same(first, second):
         return first
     match first, second:
         case dict(), dict():
-            found = {
-                key: _constant((*path, f".{key}"), first[key], second[key], secret) for key in first if key in second
+            result = {
+                key: _replace_differences((*path, f".{key}"), first[key], second[key], secret)
+                for key in first
+                if key in second
             }
-            # What only one render has may have another name next time.
-            return found if first.keys() == second.keys() else {**found, MARKER: MARKER}
+            # A key that only one render has may be generated.
+            return result if first.keys() == second.keys() else {**result, GENERATED_PLACEHOLDER: GENERATED_PLACEHOLDER}
         case list(), list():
-            if _all_texts(first, second):
-                return constant_lines(first, second)
+            if _all_strings(first, second):
+                return replace_generated_lines(first, second)
             if len(first) == len(second):
                 pairs = enumerate(zip(first, second, strict=True))
-                return [_constant((*path, f"[{number}]"), *both, secret) for number, both in pairs]
+                return [_replace_differences((*path, f"[{number}]"), *both, secret) for number, both in pairs]
         case str(), str():
             if secret and _is_value(path):
                 first, second = _decoded(first) or first, _decoded(second) or second
             if _has_lines(first, second):
-                return "\n".join(constant_lines(lines_of(first), lines_of(second)))
-    return MARKER
+                return "\n".join(replace_generated_lines(split_logical_lines(first), split_logical_lines(second)))
+    return GENERATED_PLACEHOLDER
 
 
 @dataclass(slots=True)
-class _Settling:
-    """:ivar kept: the fields that have their live value instead of the rendered one."""
+class _LiveMerge:
+    """A merge of two renders with the live object. `kept` lists the fields that keep their live value."""
 
     secret: bool
     kept: list[str] = field(default_factory=list)
 
     def value(self, path: _Path, first: Any, second: Any, live: Any) -> Any:
-        if _same(first, second) or live is NOTHING:
+        if _same(first, second) or live is MISSING:
             return first
         match first, second, live:
             case dict(), dict(), dict():
-                return self._mapping(path, first, second, live)
+                return self._map(path, first, second, live)
             case list(), list(), list():
                 return self._list(path, first, second, live)
             case str(), str(), str():
@@ -107,7 +107,7 @@ class _Settling:
         return first
 
     def _whole(self, path: _Path, first: Any, live: Any) -> Any:
-        """The live value as a whole, or the rendered one where that would let too much pass."""
+        """Return the whole live value, or the rendered one if the live value could hide a security-relevant change."""
         if isinstance(live, (dict, list)) and (not _NEVER_WHOLE.isdisjoint(path) or _holds_never_whole(live)):
             return first
         return self._kept(path, first, live)
@@ -117,46 +117,52 @@ class _Settling:
             self.kept.append("".join(path))
         return live
 
-    def _mapping(self, path: _Path, first: dict[str, Any], second: dict[str, Any], live: dict[str, Any]) -> Any:
-        alone = [key for key in first if key not in second]
-        opposite = [key for key in second if key not in first]
-        named_anew = _named_anew(alone, opposite, first.keys() | second.keys(), live)
-        found = {}
+    def _map(self, path: _Path, first: dict[str, Any], second: dict[str, Any], live: dict[str, Any]) -> Any:
+        only_first = [key for key in first if key not in second]
+        only_second = [key for key in second if key not in first]
+        generated_keys = _find_generated_keys(only_first, only_second, first.keys() | second.keys(), live)
+        result = {}
         for key in first | second:
             step = (*path, f".{key}")
             if key in first and key in second:
-                found[key] = self.value(step, first[key], second[key], live.get(key, NOTHING))
-            elif not named_anew and key in live:
-                found[key] = self._whole(step, first.get(key, NOTHING), live[key])
-            elif not named_anew and key in first and opposite:
-                # Left out, nothing would be there in the end: no later render has it either.
-                found[key] = first[key]
-        if named_anew:
+                result[key] = self.value(step, first[key], second[key], live.get(key, MISSING))
+            elif not generated_keys and key in live:
+                result[key] = self._whole(step, first.get(key, MISSING), live[key])
+            elif not generated_keys and key in first and only_second:
+                # Keep the generated key, because no later render would add it.
+                result[key] = first[key]
+        if generated_keys:
             partners = zip(
-                _by_value(first, alone), _by_value(second, opposite), _by_value(live, named_anew), strict=True
+                _by_value(first, only_first),
+                _by_value(second, only_second),
+                _by_value(live, generated_keys),
+                strict=True,
             )
-            for key, other, there in partners:
-                step, before = (*path, f".{there}"), len(self.kept)
-                found[there] = self.value(step, first[key], second[other], live[there])
+            for key, other, live_key in partners:
+                step, before = (*path, f".{live_key}"), len(self.kept)
+                result[live_key] = self.value(step, first[key], second[other], live[live_key])
                 if "".join(step) not in self.kept[before:]:
-                    self._kept(step, NOTHING, found[there])
-        return {key: value for key, value in found.items() if value is not NOTHING}
+                    self._kept(step, MISSING, result[live_key])
+        return {key: value for key, value in result.items() if value is not MISSING}
 
     def _list(self, path: _Path, first: list[Any], second: list[Any], live: list[Any]) -> Any:
-        if _all_texts(first, second, live):
-            lines, kept = filled_lines(first, second, live)
-            # What a rule allows is not made up; which objects it is about may be.
-            may_be = ".rules" not in path or path[-1] == ".resourceNames"
-            return (self._kept(path, first, lines) if may_be else first) if kept else lines
-        fields = key_fields(first, second, live)
+        if _all_strings(first, second, live):
+            lines, kept = preserve_generated_lines(first, second, live)
+            # In an RBAC rule, only resourceNames can be generated.
+            can_keep = ".rules" not in path or path[-1] == ".resourceNames"
+            return (self._kept(path, first, lines) if can_keep else first) if kept else lines
+        fields = find_key_fields(first, second, live)
         if fields:
             partners = _by_key(fields, first, second, live)
-            steps = [title_of(fields, element) for element in first]
+            steps = [format_list_item_key(fields, element) for element in first]
         else:
-            # Only one render has what is beyond the end of the other: it stays as it is rendered.
+            # Items beyond the end of the other render stay as rendered.
             partners = [
-                (second[place] if place < len(second) else element, live[place] if place < len(live) else NOTHING)
-                for place, element in enumerate(first)
+                (
+                    second[position] if position < len(second) else element,
+                    live[position] if position < len(live) else MISSING,
+                )
+                for position, element in enumerate(first)
             ]
             steps = [f"[{number}]" for number in range(len(first))]
         each = zip(steps, first, partners, strict=True)
@@ -174,7 +180,9 @@ class _Settling:
     def _content(self, path: _Path, first: str, second: str, live: str) -> str:
         if not _has_lines(first, second, live):
             return self._kept(path, first, live)
-        lines, kept = filled_lines(lines_of(first), lines_of(second), lines_of(live))
+        lines, kept = preserve_generated_lines(
+            split_logical_lines(first), split_logical_lines(second), split_logical_lines(live)
+        )
         text = "\n".join(lines)
         return self._kept(path, first, text) if kept else text
 
@@ -188,16 +196,16 @@ def _kind(value: Any) -> str:
 
 
 def _has_lines(*texts: str) -> bool:
-    """Whether one of them has several; the line break at the end of the only line makes none."""
+    """Return True if any string has multiple lines, ignoring trailing newlines."""
     return any("\n" in text.rstrip("\n") for text in texts)
 
 
-def _all_texts(*lists: list[Any]) -> bool:
-    return all(isinstance(element, str) for one in lists for element in one)
+def _all_strings(*lists: list[Any]) -> bool:
+    return all(isinstance(element, str) for items in lists for element in items)
 
 
 def _is_value(path: _Path) -> bool:
-    """Of a Secret: its base64 form says nothing of where two values differ."""
+    """Return True for the path of a base64-encoded Secret value."""
     return len(path) == 2 and path[0] == ".data"
 
 
@@ -220,89 +228,86 @@ def _holds_never_whole(value: Any) -> bool:
     return False
 
 
-# -- entries and elements ----------------------------------------------------------------------------------------------
-
-
-def _named_anew(alone: list[str], opposite: list[str], known: Collection[str], live: dict[str, Any]) -> list[str]:
-    """The live entries that stand for those whose very keys are made up; none when that can't be told."""
+def _find_generated_keys(
+    only_first: list[str], only_second: list[str], known: Collection[str], live: dict[str, Any]
+) -> list[str]:
+    """Return the live keys that correspond to generated keys, or an empty list if the match is ambiguous."""
     others = [key for key in live if key not in known]
-    as_many = len(alone) == len(opposite) == len(others)
-    return others if as_many and live.keys().isdisjoint({*alone, *opposite}) else []
+    same_count = len(only_first) == len(only_second) == len(others)
+    return others if same_count and live.keys().isdisjoint({*only_first, *only_second}) else []
 
 
-def _by_value(mapping: dict[str, Any], keys: list[str]) -> list[str]:
-    """In an order that does not depend on the keys, so that equal values meet."""
-    return sorted(keys, key=lambda key: canonical_json(mapping[key]))
+def _by_value(values: dict[str, Any], keys: list[str]) -> list[str]:
+    """Sort keys by their values, so that entries with equal values line up."""
+    return sorted(keys, key=lambda key: canonical_json(values[key]))
 
 
 def _by_key(
     fields: tuple[str, ...], first: list[dict[str, Any]], second: list[dict[str, Any]], live: list[dict[str, Any]]
 ) -> list[tuple[Any, Any]]:
-    """The element of the other render and the live one for each.
-
-    Those whose key is made up take what is left, if it is as many; an element that only one render has takes none.
-    """
-    keys = [key_of(fields, element) for element in first]
-    others = {key_of(fields, element): element for element in second}
-    known = {key_of(fields, element): element for element in live}
-    alone = [key for key in keys if key not in others]
-    opposite = [element for key, element in others.items() if key not in set(keys)]
-    left = [element for key, element in known.items() if key not in set(keys) & others.keys()]
-    partners = iter(zip(opposite, left, strict=True) if len(alone) == len(opposite) == len(left) else [])
+    """Return the matching items of the second render and of the live list for each item of the first render."""
+    keys = [get_list_item_key(fields, element) for element in first]
+    others = {get_list_item_key(fields, element): element for element in second}
+    known = {get_list_item_key(fields, element): element for element in live}
+    only_first = [key for key in keys if key not in others]
+    only_second = [element for key, element in others.items() if key not in set(keys)]
+    unmatched = [element for key, element in known.items() if key not in set(keys) & others.keys()]
+    partners = iter(
+        zip(only_second, unmatched, strict=True) if len(only_first) == len(only_second) == len(unmatched) else []
+    )
     return [
-        (others[key], known.get(key, NOTHING)) if key in others else next(partners, (element, NOTHING))
+        (others[key], known.get(key, MISSING)) if key in others else next(partners, (element, MISSING))
         for key, element in zip(keys, first, strict=True)
     ]
 
 
-# Two renders of one input, object by object: whose fields are made up, and whose very name is.
-
-
-def paired(objects: Sequence[BundleObject], again: Sequence[BundleObject]) -> list[BundleObject]:
-    """The objects, with ``second`` where the other render made the same one differently."""
-    others = {item.key: item.manifest for item in again}
+def pair_objects(objects: Sequence[BundleObject], second_render: Sequence[BundleObject]) -> list[BundleObject]:
+    """Set `second_render` on each object that differs between the two renders."""
+    others = {item.key: item.manifest for item in second_render}
     return [
-        item if others.get(item.key, item.manifest) == item.manifest else replace(item, second=others[item.key])
+        item if others.get(item.key, item.manifest) == item.manifest else replace(item, second_render=others[item.key])
         for item in objects
     ]
 
 
-def renamed(objects: Sequence[BundleObject], again: Sequence[BundleObject]) -> list[BundleObject]:
-    """Those that the other render has not, or by another name."""
-    known = {item.key for item in again}
+def find_generated_name_objects(
+    objects: Sequence[BundleObject], second_render: Sequence[BundleObject]
+) -> list[BundleObject]:
+    """Return the objects whose key is not in the second render."""
+    known = {item.key for item in second_render}
     return [item for item in objects if item.key not in known]
 
 
-def paired_hooks(hooks: Sequence[BundleObject], again: Sequence[BundleObject]) -> list[BundleObject]:
-    """As ``paired``, by their place in the source: names of hooks are often made up, and two may share one."""
-    others = _by_place(again)
-    made = []
-    for place, hook in _by_place(hooks).items():
-        second = others.get(place, hook).manifest
-        made.append(hook if second == hook.manifest else replace(hook, second=second))
-    return made
+def pair_hooks(hooks: Sequence[BundleObject], second_render: Sequence[BundleObject]) -> list[BundleObject]:
+    """Set `second_render` on each hook that differs. Match by position, because hook names are often generated."""
+    others = _index_by_position(second_render)
+    paired = []
+    for position, hook in _index_by_position(hooks).items():
+        second = others.get(position, hook).manifest
+        paired.append(hook if second == hook.manifest else replace(hook, second_render=second))
+    return paired
 
 
-def _by_place(hooks: Sequence[BundleObject]) -> dict[tuple[str, str, int], BundleObject]:
+def _index_by_position(hooks: Sequence[BundleObject]) -> dict[tuple[str, str, int], BundleObject]:
     seen: Counter[tuple[str, str]] = Counter()
-    places = {}
+    positions = {}
     for hook in hooks:
         seen[hook.key.kind, hook.source] += 1
-        places[hook.key.kind, hook.source, seen[hook.key.kind, hook.source]] = hook
-    return places
+        positions[hook.key.kind, hook.source, seen[hook.key.kind, hook.source]] = hook
+    return positions
 
 
-def stable_forms(objects: Sequence[BundleObject], again: Sequence[BundleObject]) -> list[Manifest]:
-    """What any two renders of this input yield alike, those with made-up names included."""
-    others = {item.key: item.manifest for item in again}
-    left: dict[tuple[str, str, str], list[Manifest]] = defaultdict(list)
-    for other in renamed(again, objects):
-        left[other.key.group, other.key.kind, other.key.namespace].append(other.manifest)
-    forms = []
+def build_stable_manifests(objects: Sequence[BundleObject], second_render: Sequence[BundleObject]) -> list[Manifest]:
+    """Return the manifests with placeholders for all generated values, including generated names."""
+    others = {item.key: item.manifest for item in second_render}
+    unmatched: dict[tuple[str, str, str], list[Manifest]] = defaultdict(list)
+    for other in find_generated_name_objects(second_render, objects):
+        unmatched[other.key.group, other.key.kind, other.key.namespace].append(other.manifest)
+    manifests = []
     for item in objects:
         second = others.get(item.key)
-        namesakes = left[item.key.group, item.key.kind, item.key.namespace]
-        if second is None and namesakes:
-            second = namesakes.pop(0)
-        forms.append(stable(item.manifest, second))
-    return forms
+        candidates = unmatched[item.key.group, item.key.kind, item.key.namespace]
+        if second is None and candidates:
+            second = candidates.pop(0)
+        manifests.append(replace_generated_values(item.manifest, second))
+    return manifests

@@ -1,11 +1,10 @@
-"""Helm charts: from a chart repository, or a chart folder in git. Helm itself renders them, for the real cluster."""
+"""Render a chart with `helm template`, for the version and APIs of the target cluster."""
 
 from __future__ import annotations
 
 import hashlib
 import json
 import posixpath
-import re
 import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -13,286 +12,288 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
-from ...addon.definition import GitSource
-from ...addon.helm_hooks import hook_events
+from ...addon.definition import ChartSource, GitSource
+from ...addon.helm_hooks import get_hook_events
 from ...common.errors import RenderError
-from ...common.executable import version_numbers
-from ...common.text import listed
-from ...k8s.manifest.crds import api_versions_of
-from ...k8s.manifest.objects import SourceObject, flatten
-from ...k8s.manifest.yaml import read_documents, reads_as_text
-from ...tools.helm.analysis import Asked, ClusterFacts, asked_by, asks_the_clock, looks_up, may_be_random
-from ...tools.helm.archive import chart_texts
-from ...tools.helm.chart import is_values_schema, leads_elsewhere
-from ...tools.helm.cli import ClusterFaultError, Connection, Helm, unanswered
-from ...tools.helm.errors import ChartRefusalError, unlisted, untold, warnings_of
-from ...tools.helm.output import read_helm_output
-from ..sources.base import Preparation, Rendered, SourceRequest, another_second, second_of
-from ..sources.git import committed_file, refuse_lfs_pointer
-from ..sources.helm_repository import Chart, find_chart
+from ...common.executable import parse_version
+from ...common.text import format_list
+from ...k8s.manifest.crds import list_provided_api_versions
+from ...k8s.manifest.objects import SourceObject, flatten_lists
+from ...k8s.manifest.yaml import is_plain_string, parse_documents
+from ...k8s.redact.matcher import MIN_SECRET_LENGTH, is_secret_name
+from ...tools.helm.analysis import (
+    Capabilities,
+    CapabilityUsage,
+    detect_capability_usage,
+    uses_current_time,
+    uses_lookup,
+    uses_nondeterministic_functions,
+)
+from ...tools.helm.archive import iter_chart_files
+from ...tools.helm.chart import has_external_refs, is_values_schema
+from ...tools.helm.cli import ClusterConnection, ClusterLookupError, Helm, build_cluster_unavailable_error
+from ...tools.helm.errors import (
+    ChartFailError,
+    format_discovery_failures,
+    parse_discovery_failures,
+    parse_helm_warnings,
+)
+from ...tools.helm.output import parse_helm_output
+from ..sources.base import (
+    Chart,
+    PreparedRender,
+    RenderRequest,
+    RenderResult,
+    get_second_render_if_different,
+    sleep_until_next_second,
+)
+from ..sources.git import read_committed_file, reject_lfs_pointer
+from ..sources.git_chart import read_git_chart
+from ..sources.helm_repository import download_chart
 
-_SECRET_NAME = re.compile(r"pass|pwd|secret|token|key|credential|auth|private|cert|salt|dsn|webhook", re.IGNORECASE)
-_SHORTEST_SECRET = 4
-_SHORTEST_TEXT = 12
-_SHORTEST_NUMBER = 6
+_MIN_UNNAMED_SECRET_LENGTH = 12  # A string of this length is redacted regardless of its key.
+_MIN_SECRET_DIGITS = 6
 
 
-class HelmSource:
-    """``helm template`` with the values of the definition, for the cluster's version and API list."""
+class HelmRenderer:
+    """A renderer for charts."""
 
     kind = "helm"
 
-    def accepts(self, request: SourceRequest) -> bool:
-        match request.definition.source:
-            case GitSource(path=path):
-                return request.source.tree_id(f"{path}/Chart.yaml") is not None
+    def can_render(self, request: RenderRequest) -> bool:
+        """Return True for a chart source, and for a git directory that contains `Chart.yaml`."""
+        source = request.definition.source
+        if isinstance(source, GitSource):
+            return request.source_checkout.find_object_id(f"{source.path}/Chart.yaml") is not None
         return True
 
-    def prepare(self, request: SourceRequest) -> Preparation:
-        if request.definition.values_from:
-            raise RenderError("this version can't do that yet", hint="put the values into values", field="valuesFrom")
-        namespace = request.definition.namespace
-        if not reads_as_text(namespace):
+    def prepare(self, request: RenderRequest) -> PreparedRender:
+        """Read the values and fetch the chart."""
+        definition, tools = request.definition, request.tools
+        if definition.values_from:
+            raise RenderError("not supported yet", hint='use the "values" or "valuesFiles" field', field="valuesFrom")
+        if not is_plain_string(definition.namespace):
             raise RenderError(
-                f"{namespace} is no text where a chart writes it without quotes",
-                hint="use a namespace with another name",
+                f"YAML does not parse {definition.namespace} as a string if a chart prints it without quotes",
+                hint="use a different namespace",
                 field="namespace",
             )
-        helm = Helm(request.tools.helm(), request.tools.cache, request.tools.work)
-        values = list(_values_files(request))
-        # Check the version first: find_chart() may run helm to download the chart.
-        helm_version = helm.version()
-        chart = find_chart(request, helm)
+        helm = Helm(tools.find_helm(), tools.cache, tools.work_dir)
+        values_files = list(_read_values_files(request))
+        # Check the version first, because resolve_chart may run helm.
+        helm_version = helm.get_version()
+        chart = resolve_chart(request, helm)
         inputs = {
-            "chart": chart.identity,
-            "values": [hashlib.sha256(file.content).hexdigest() for file in values],
-            "release": request.definition.release_name,
-            "namespace": request.definition.namespace,
-            "cluster": request.cluster.version,
+            "chart": chart.cache_key,
+            "values": [hashlib.sha256(file.content).hexdigest() for file in values_files],
+            "release": definition.release_name,
+            "namespace": definition.namespace,
+            "cluster": request.capabilities.kube_version,
             "helm": helm_version,
         }
-        helm3 = version_numbers(helm_version) < (4,)
-        return Preparation(inputs, chart.revision, lambda: _render(request, helm, chart, values, helm3=helm3))
+        is_helm3 = parse_version(helm_version) < (4,)
+        return PreparedRender(inputs, chart.revision, lambda: _render(request, helm, chart, values_files, is_helm3))
+
+
+def resolve_chart(request: RenderRequest, helm: Helm) -> Chart:
+    """Fetch the chart from the location that the definition names."""
+    source = request.definition.source
+    if isinstance(source, ChartSource):
+        return download_chart(source, helm, request.tools)
+    return read_git_chart(request.source_checkout, source.path, helm, request.tools.on_progress)
 
 
 @dataclass(frozen=True, slots=True)
 class _ValuesFile:
-    """A file of the gitops repository, or the definition's own ``values``."""
-
     name: str
     content: bytes
     values: dict[str, Any]
 
 
-def _values_files(request: SourceRequest) -> Iterator[_ValuesFile]:
-    """In the order in which Helm merges them: later ones win, and the definition's ``values`` over all.
-
-    :raises AddonError: a file is missing, is no YAML, or holds something else than values.
-    """
-    definition, checkout = request.definition, request.checkout
-    kind = "git" if isinstance(definition.source, GitSource) else "helm"
-    for index, path in enumerate(definition.source.values_files):
-        name = posixpath.normpath(path)
-        content = committed_file(checkout, name, f"{kind}.valuesFiles[{index}]")
-        yield _ValuesFile(name, content, _values(content, name))
+def _read_values_files(request: RenderRequest) -> Iterator[_ValuesFile]:
+    """Yield `valuesFiles` and then the inline `values`. Later values override earlier ones."""
+    definition = request.definition
+    source_field = "git" if isinstance(definition.source, GitSource) else "helm"
+    for index, path in enumerate(map(posixpath.normpath, definition.source.values_files)):
+        content = read_committed_file(request.gitops_checkout, path, f"{source_field}.valuesFiles[{index}]")
+        yield _ValuesFile(path, content, _parse_values(content, path))
     if definition.values:
-        # As JSON, whose keys and values no YAML reader takes for something else.
+        # JSON quotes every string, so Helm cannot mistake a string for a boolean or a number.
         yield _ValuesFile("values", json.dumps(definition.values, sort_keys=True).encode(), definition.values)
 
 
-def _values(content: bytes, name: str) -> dict[str, Any]:
-    match read_documents(content, name):
-        case []:
-            return {}
-        case [document] if isinstance(document.value, dict):
-            return document.value
-        case [_]:
-            raise RenderError("is no mapping of values", subject=name)
-        case [_, second, *_]:
-            raise RenderError("a second document starts here, only one is expected", subject=second.place)
-    raise AssertionError
+def _parse_values(content: bytes, path: str) -> dict[str, Any]:
+    documents = parse_documents(content, path)
+    if len(documents) > 1:
+        raise RenderError("a values file must contain only one YAML document", subject=documents[1].location)
+    values = documents[0].value if documents else {}
+    if not isinstance(values, dict):
+        raise RenderError("a values file must contain a map", subject=path)
+    return values
 
 
-# The render
-
-
-def _render(request: SourceRequest, helm: Helm, chart: Chart, values: list[_ValuesFile], *, helm3: bool) -> Rendered:
-    with tempfile.TemporaryDirectory(dir=request.tools.work) as work:
-        folder = Path(work, "chart")
-        folder.mkdir()
-        unpacked = chart.unpacked(folder)
-        given = _written(values, Path(work, "values"))
-        files = list(chart_texts(unpacked))
+def _render(
+    request: RenderRequest, helm: Helm, chart: Chart, values_files: list[_ValuesFile], is_helm3: bool
+) -> RenderResult:
+    with tempfile.TemporaryDirectory(dir=request.tools.work_dir) as temporary:
+        chart_dir = Path(temporary, "chart")
+        chart_dir.mkdir()
+        chart_path = chart.write_to(chart_dir)
+        files = list(iter_chart_files(chart_path))
         for name, text in files:
-            refuse_lfs_pointer(text, name)
-        open_schemas = [name for name, text in files if is_values_schema(name) and leads_elsewhere(text)]
-        texts = [*(text for _, text in files), *(file.content.decode("utf-8", "replace") for file in values)]
-        made = _Render(
+            reject_lfs_pointer(text, name)
+        external_schemas = [name for name, text in files if is_values_schema(name) and has_external_refs(text)]
+        templates = [*(text for _, text in files), *(file.content.decode("utf-8", "replace") for file in values_files)]
+        result = _ChartRender(
             helm=helm,
-            helm3=helm3,
+            is_helm3=is_helm3,
             request=request,
-            chart=unpacked,
-            values_files=given,
-            texts=texts,
-            asked=asked_by(texts),
-            check_values=not open_schemas,
-            secrets=_confidential([file.values for file in values]),
-        ).made()
-    if open_schemas:
-        made.warnings.append(
-            f"values are not checked, since {listed(open_schemas, 2)} refers to other files or servers"
-        )
-    return made
+            chart_path=chart_path,
+            values_paths=_write_values_files(values_files, Path(temporary, "values")),
+            templates=templates,
+            usage=detect_capability_usage(templates),
+            validate_values=not external_schemas,
+            secrets=set(_iter_possible_secrets([file.values for file in values_files])),
+        ).run()
+    if external_schemas:
+        schemas = format_list(external_schemas, 2)
+        result.warnings.append(f"skipped values validation because of external references in {schemas}")
+    return result
 
 
 @dataclass(slots=True)
-class _Render:
-    """One unpacked chart: how it has to be called, and what comes out; ``asked`` is what its texts ask."""
+class _ChartRender:
+    """The helm calls for one chart. `templates` includes the values, because `tpl` can evaluate them."""
 
     helm: Helm
-    helm3: bool
-    request: SourceRequest
-    chart: Path
-    values_files: list[Path]
-    texts: Sequence[str]
-    asked: Asked
-    check_values: bool
+    is_helm3: bool
+    request: RenderRequest
+    chart_path: Path
+    values_paths: list[Path]
+    templates: Sequence[str]
+    usage: CapabilityUsage
+    validate_values: bool
     secrets: set[str]
 
-    def made(self) -> Rendered:
-        if not looks_up(self.texts):
-            return self._unconnected()
+    def run(self) -> RenderResult:
+        """Render against the cluster if the chart uses `lookup`. Render offline if it does not, or if lookups fail."""
+        if not uses_lookup(self.templates):
+            return self._render_offline()
         try:
-            return self._connected()
-        except ClusterFaultError as fault:
-            reason = fault.message
+            return self._render_connected()
+        except ClusterLookupError as error:
+            reason = f'rendered offline, without results for the "lookup" function: {error.message}'
         try:
-            made = self._unconnected()
+            result = self._render_offline()
         except RenderError as error:
-            raise RenderError(
-                f"{error.message} (rendered without the cluster's objects: {reason})",
-                subject=error.subject,
-                hint=error.hint,
-            ) from error
-        made.connected = True
-        made.incomplete = f"rendered without the objects that its lookups would find in the cluster: {reason}"
-        made.warnings.append(made.incomplete)
-        return made
+            raise RenderError(f"{error.message} ({reason})", subject=error.subject, hint=error.hint) from error
+        return replace(result, uses_lookup=True, incomplete_reason=reason, warnings=[*result.warnings, reason])
 
-    def _connected(self) -> Rendered:
-        """:raises ClusterFaultError: the cluster can't say what it would say once all that is to come is there.
+    def _render_connected(self) -> RenderResult:
+        """Render against the cluster, from which helm also takes the capabilities.
 
-        :raises RenderError: the cluster does not answer for the moment.
+        Raises:
+            ClusterLookupError: A permission is missing, or the chart needs a kind that is not installed yet.
+            RenderError: The chart is invalid, or the cluster is unavailable.
         """
-        asked, cluster = self.asked, replace(self.request.cluster, api_versions=self.request.served)
-        if asked.answers(cluster) != asked.answers(self.request.cluster):
-            raise ClusterFaultError("it asks for kinds that come with add-ons that it depends on")
+        usage, capabilities = self.usage, self.request.capabilities
+        current = replace(capabilities, api_versions=self.request.served_api_versions)
+        if usage.evaluate(current) != usage.evaluate(capabilities):
+            raise ClusterLookupError("the chart checks for kinds that its dependencies have not installed yet")
         with self.request.tools.connect() as connection:
-            documents, warnings = self._template(cluster, connection)
-            complete = replace(asked, brings=tuple(sorted(_brought(documents))))
-            if complete.answers(cluster) != asked.answers(cluster):
-                raise ClusterFaultError("it asks for kinds that it brings itself")
-            second = self._second(documents, cluster, connection)
-        return Rendered(documents, warnings, complete, second, connected=True)
+            documents, warnings = self._template(current, connection)
+            usage = replace(usage, provided_api_versions=tuple(sorted(_find_provided_api_versions(documents))))
+            if usage.evaluate(current) != self.usage.evaluate(current):
+                raise ClusterLookupError("the chart checks for its own CRDs, which are not installed yet")
+            second_render = self._render_again(documents, current, connection)
+        return RenderResult(documents, warnings, usage, second_render, uses_lookup=True)
 
-    def _unconnected(self) -> Rendered:
-        asked, cluster = self.asked, self.request.cluster
-        documents, warnings = self._template(cluster)
-        brought = _brought(documents)
-        complete = replace(asked, brings=tuple(sorted(brought)))
-        if complete.answers(cluster) != asked.answers(cluster):
-            # A later render finds the chart's own kinds served; Helm, too, installs them before it renders.
-            served = cluster.with_kinds(brought)
-            later = self._template(served)
-            # A chart that brings a kind only where it is missing would take it away again.
-            if brought <= _brought(later[0]):
-                asked, cluster, (documents, warnings) = complete, served, later
-        else:
-            asked = complete
-        return Rendered(documents, warnings, asked, self._second(documents, cluster))
+    def _render_offline(self) -> RenderResult:
+        capabilities = self.request.capabilities
+        documents, warnings = self._template(capabilities)
+        provided = _find_provided_api_versions(documents)
+        usage = replace(self.usage, provided_api_versions=tuple(sorted(provided)))
+        if usage.evaluate(capabilities) != self.usage.evaluate(capabilities):
+            # The chart checks for its own CRDs. Render as if the CRDs were installed, as `helm install` does for crds/.
+            with_crds = capabilities.with_api_versions(provided)
+            output = self._template(with_crds)
+            if provided <= _find_provided_api_versions(output[0]):
+                capabilities, (documents, warnings) = with_crds, output
+            else:
+                # The chart renders a CRD only if it is missing, so keep the first render.
+                usage = self.usage
+        return RenderResult(documents, warnings, usage, self._render_again(documents, capabilities))
 
-    def _second(
-        self, documents: list[SourceObject], cluster: ClusterFacts, connection: Connection | None = None
+    def _render_again(
+        self, documents: list[SourceObject], capabilities: Capabilities, connection: ClusterConnection | None = None
     ) -> list[SourceObject]:
-        """What comes out of the same once more, where chance has a part in it."""
-        if not may_be_random(self.texts):
+        """Return a second render if the chart generates values, or else an empty list."""
+        if not uses_nondeterministic_functions(self.templates):
             return []
-        if asks_the_clock(self.texts):
-            another_second()
-        return second_of(documents, self._template(cluster, connection)[0])
+        if uses_current_time(self.templates):
+            sleep_until_next_second()
+        return get_second_render_if_different(documents, self._template(capabilities, connection)[0])
 
     def _template(
-        self, cluster: ClusterFacts, connection: Connection | None = None
+        self, capabilities: Capabilities, connection: ClusterConnection | None = None
     ) -> tuple[list[SourceObject], list[str]]:
         try:
             output = self.helm.template(
-                self.chart,
-                release=self.request.definition.release_name,
+                self.chart_path,
+                release_name=self.request.definition.release_name,
                 namespace=self.request.definition.namespace,
-                values_files=self.values_files,
-                cluster=cluster,
-                check_values=self.check_values,
+                values_files=self.values_paths,
+                capabilities=capabilities,
+                validate_values=self.validate_values,
                 secrets=self.secrets,
                 connection=connection,
-                helm3=self.helm3,
+                is_helm3=self.is_helm3,
             )
-        except ChartRefusalError as error:
+        except ChartFailError as error:
             if connection:
-                raise error.without_text() from error
+                raise error.redact_message() from error
             raise
-        if connection and (missing := unlisted(output.errors)):
-            self._see_answered(cluster, missing)
-        documents, warnings = read_helm_output(output.text, "chart")
-        return documents, warnings_of(output.errors) + warnings
+        if connection and (failed := parse_discovery_failures(output.stderr)):
+            self._check_discovery_failures(capabilities, failed)
+        documents, warnings = parse_helm_output(output.stdout, "chart")
+        return documents, parse_helm_warnings(output.stderr) + warnings
 
-    def _see_answered(self, cluster: ClusterFacts, missing: set[str]) -> None:
-        """:raises RenderError: the chart asks for kinds that the cluster has, and that helm could not list."""
-        known = {entry for entry in cluster.api_versions if not entry.startswith(tuple(f"{one}/" for one in missing))}
-        listed_ones = replace(cluster, api_versions=frozenset(known - missing))
-        if self.asked.answers(listed_ones) != self.asked.answers(cluster):
-            raise unanswered(untold(missing), self.chart.name)
-
-
-def _brought(documents: list[SourceObject]) -> set[str]:
-    """What the chart's own kinds add to the API list; those of hooks may never be installed."""
-    manifests = (item.manifest for item in flatten(documents))
-    return set(api_versions_of(manifest for manifest in manifests if not hook_events(manifest)))
+    def _check_discovery_failures(self, capabilities: Capabilities, failed: set[str]) -> None:
+        """Raise `RenderError` if the chart checks for a served kind that helm failed to discover."""
+        prefixes = tuple(f"{group_version}/" for group_version in failed)
+        discovered = frozenset(entry for entry in capabilities.api_versions - failed if not entry.startswith(prefixes))
+        if self.usage.evaluate(replace(capabilities, api_versions=discovered)) != self.usage.evaluate(capabilities):
+            raise build_cluster_unavailable_error(format_discovery_failures(failed), self.chart_path.name)
 
 
-def _written(values: list[_ValuesFile], folder: Path) -> list[Path]:
-    folder.mkdir(mode=0o700)
-    paths = []
-    for number, file in enumerate(values):
-        path = folder / f"{number}-{posixpath.basename(file.name)}"
+def _find_provided_api_versions(documents: list[SourceObject]) -> set[str]:
+    """Return the API versions that the chart's CRDs add. Hooks are skipped, because they may never run."""
+    manifests = (item.manifest for item in flatten_lists(documents))
+    return set(list_provided_api_versions(manifest for manifest in manifests if not get_hook_events(manifest)))
+
+
+def _write_values_files(values_files: list[_ValuesFile], directory: Path) -> list[Path]:
+    directory.mkdir(mode=0o700)
+    paths = [directory / f"{index}-{posixpath.basename(file.name)}" for index, file in enumerate(values_files)]
+    for path, file in zip(paths, values_files, strict=True):
         path.write_bytes(file.content)
-        paths.append(path)
     return paths
 
 
-def _confidential(value: Any, named: bool = False) -> set[str]:
-    """Values that no message may repeat: those whose keys say so, and all texts long enough to be a secret.
-
-    Numbers are there as Go writes them.
-    """
+def _iter_possible_secrets(value: Any, has_secret_key: bool = False) -> Iterator[str]:
+    """Yield the values to redact from helm errors: those under a key that suggests a secret, and all long strings."""
     match value:
-        case bool():
-            return set()
-        case int() | float() if named:
-            return set(_number_texts(value))
         case dict():
-            found = (_confidential(one, named or bool(_SECRET_NAME.search(key))) for key, one in value.items())
-            return set().union(*found)
+            for key, item in value.items():
+                yield from _iter_possible_secrets(item, has_secret_key or is_secret_name(key))
         case list():
-            return set().union(*(_confidential(one, named) for one in value))
-        case str() if len(value) >= (_SHORTEST_SECRET if named else _SHORTEST_TEXT):
-            return {value}
-    return set()
-
-
-def _number_texts(number: float) -> Iterator[str]:
-    """With all digits and with an exponent: which one it is depends on the function that writes it."""
-    digits = Decimal(repr(number)).normalize()
-    if len(digits.as_tuple().digits) >= _SHORTEST_NUMBER:
-        mantissa, _, exponent = f"{digits:e}".partition("e")
-        yield f"{digits:f}"
-        yield f"{mantissa}e{int(exponent):+03d}"
+            for item in value:
+                yield from _iter_possible_secrets(item, has_secret_key)
+        case str() if len(value) >= (MIN_SECRET_LENGTH if has_secret_key else _MIN_UNNAMED_SECRET_LENGTH):
+            yield value
+        case int() | float() if has_secret_key and not isinstance(value, bool):
+            number = Decimal(repr(value)).normalize()
+            if len(number.as_tuple().digits) >= _MIN_SECRET_DIGITS:
+                # Go prints a number in decimal or scientific notation, depending on the template function.
+                mantissa, _, exponent = f"{number:e}".partition("e")
+                yield from (f"{number:f}", f"{mantissa}e{int(exponent):+03d}")

@@ -1,4 +1,4 @@
-"""Kustomizations: git folders with a kustomization file. kustomize itself builds them, from the files of the commit."""
+"""Render a kustomization with `kustomize build`."""
 
 from __future__ import annotations
 
@@ -9,105 +9,114 @@ from pathlib import Path
 
 from ...addon.definition import GitSource
 from ...k8s.manifest.objects import SourceObject
-from ...k8s.manifest.yaml import read_documents
-from ...tools.git.export import common_folder, export
-from ...tools.helm.analysis import Asked
+from ...k8s.manifest.yaml import parse_documents
+from ...tools.git.export import export_tree, find_common_directory
+from ...tools.helm.analysis import CapabilityUsage
 from ...tools.helm.cli import Helm
 from ...tools.kustomize.cli import Kustomize
-from ...tools.kustomize.errors import warnings_of
-from ...tools.kustomize.inputs import Reads, kustomization_files, reads_of
-from ..sources.base import Preparation, Rendered, SourceRequest, another_second, second_of
-from ..sources.git import refuse_encrypted, refuse_lfs_pointer, refuse_values
+from ...tools.kustomize.errors import parse_kustomize_warnings
+from ...tools.kustomize.inputs import KustomizationInputs, collect_kustomization_inputs, find_kustomization_files
+from ..sources.base import (
+    PreparedRender,
+    RenderRequest,
+    RenderResult,
+    get_second_render_if_different,
+    sleep_until_next_second,
+)
+from ..sources.git import reject_helm_values, reject_lfs_pointer, reject_sops_encrypted
 
-_OBJECT = re.compile(rb"""^(?:kind|\t?"kind")\s*:""", re.MULTILINE)
+_KIND_FIELD = re.compile(rb"""^(?:kind|\t?"kind")\s*:""", re.MULTILINE)
 
 
-class KustomizeSource:
-    """``kustomize build`` of a folder and of what it reads elsewhere in the repository."""
+class KustomizeRenderer:
+    """A renderer for a kustomization, which can reference files anywhere in its repository."""
 
     kind = "kustomize"
 
-    def accepts(self, request: SourceRequest) -> bool:
+    def can_render(self, request: RenderRequest) -> bool:
+        """Return True if `git.path` contains a kustomization file."""
         source = request.definition.source
-        return isinstance(source, GitSource) and bool(kustomization_files(request.source, source.path))
+        return isinstance(source, GitSource) and bool(find_kustomization_files(request.source_checkout, source.path))
 
-    def prepare(self, request: SourceRequest) -> Preparation:
-        source, tools = request.definition.source, request.tools
+    def prepare(self, request: RenderRequest) -> PreparedRender:
+        """Collect the files and features that the kustomization uses, and check the versions of the binaries."""
+        source, checkout, tools = request.definition.source, request.source_checkout, request.tools
         assert isinstance(source, GitSource)
-        refuse_values(request.definition, "a kustomization takes no values")
-        reads = reads_of(request.source, source.path, tools.allow)
-        folder = common_folder(reads.folders)
-        kustomize = Kustomize(tools.kustomize(), tools.cache)
-        version = kustomize.version()
+        reject_helm_values(request.definition, "kustomizations do not support values")
+        kustomization = collect_kustomization_inputs(checkout, source.path, tools.allowed_kustomize_features)
+        directory = find_common_directory(kustomization.directories)
+        kustomize = Kustomize(tools.find_kustomize(), tools.cache)
+        version = kustomize.get_version()
         inputs = {
-            "folder": [folder, request.source.tree_id(folder)],
-            "path": reads.path,
+            "directory": [directory, checkout.find_object_id(directory)],
+            "path": kustomization.path,
             "kustomize": version,
-            "needs": sorted(reads.needs),
+            "needs": sorted(kustomization.required_features),
         }
-        if "helm" in reads.needs:
-            helm_version = Helm(tools.helm(), tools.cache, tools.work).version()
+        if "helm" in kustomization.required_features:
+            helm_version = Helm(tools.find_helm(), tools.cache, tools.work_dir).get_version()
             kustomize.require_helm_support(version, helm_version)
-            inputs |= {"helm": helm_version, "cluster": request.cluster.version}
-        return Preparation(
+            inputs |= {"helm": helm_version, "cluster": request.capabilities.kube_version}
+        return PreparedRender(
             inputs,
-            request.source.commit[:12],
-            lambda: _render(request, kustomize, reads, folder),
-            # What is downloaded, and what a plugin reads, may be another thing tomorrow.
-            keep=not reads.needs & {"remote", "plugins"},
+            checkout.commit[:12],
+            lambda: _render(request, kustomize, kustomization, directory),
+            # Remote bases and the output of plugins can change without a commit.
+            cacheable=not kustomization.required_features & {"remote", "plugins"},
         )
 
 
-def _render(request: SourceRequest, kustomize: Kustomize, reads: Reads, folder: str) -> Rendered:
-    tools = request.tools
-    with tempfile.TemporaryDirectory(dir=tools.work) as work:
-        root, temporary = Path(work, "files"), Path(work, "temporary")
+def _render(
+    request: RenderRequest, kustomize: Kustomize, kustomization: KustomizationInputs, directory: str
+) -> RenderResult:
+    tools, path, features = request.tools, kustomization.path, kustomization.required_features
+    # Charts and plugins can read any file, and can generate values.
+    runs_commands = bool(features & {"helm", "plugins"})
+    contents = request.source_checkout.read_files(kustomization.files)
+    for file, content in contents.items():
+        reject_lfs_pointer(content, file)
+        # Some kinds are meant to be encrypted, so objects are checked during normalization.
+        if not _KIND_FIELD.search(content):
+            reject_sops_encrypted(content, file)
+    with tempfile.TemporaryDirectory(dir=tools.work_dir) as temporary:
+        root, work_dir = Path(temporary, "files"), Path(temporary, "temporary")
         root.mkdir()
-        temporary.mkdir()
-        contents = request.source.read(reads.files)
-        for file, content in contents.items():
-            refuse_lfs_pointer(content, file)
-            # Objects can be meant to be encrypted: the kind decides, once they are read.
-            if not _OBJECT.search(content):
-                refuse_encrypted(content, file)
-        if reads.needs & {"helm", "plugins"}:
-            # They read what they like.
-            export(request.source, folder, root)
+        work_dir.mkdir()
+        if runs_commands:
+            export_tree(request.source_checkout, directory, root)
         else:
-            _write(contents, reads.links, root)
-        if "remote" in reads.needs:
-            tools.progress(f"building {reads.path} with remote bases")
+            _write_referenced_files(contents, kustomization.symlinks, root)
+        if "remote" in features:
+            tools.on_progress(f"building {path} with remote bases")
 
-        def built() -> tuple[list[SourceObject], list[str]]:
+        def build() -> tuple[list[SourceObject], list[str]]:
             output = kustomize.build(
                 root,
-                reads.path,
-                work=temporary,
-                may=reads.needs,
-                helm=tools.helm().path if "helm" in reads.needs else None,
-                cluster=request.cluster,
+                path,
+                work_dir=work_dir,
+                features=features,
+                helm_path=tools.find_helm().path if "helm" in features else None,
+                capabilities=request.capabilities,
             )
             documents = [
-                SourceObject(document.value, f"{reads.path}, document {document.index}")
-                for document in read_documents(output.text, reads.path)
+                SourceObject(document.value, f"{path}, document {document.index}")
+                for document in parse_documents(output.stdout, path)
             ]
-            return documents, warnings_of(output.errors, reads.path)
+            return documents, parse_kustomize_warnings(output.stderr, path)
 
-        documents, warnings = built()
-        second = []
-        if reads.needs & {"helm", "plugins"}:
-            # Only these can make something up.
-            another_second()
-            second = second_of(documents, built()[0])
-    asked = Asked(None) if "helm" in reads.needs else Asked()
-    return Rendered(documents, warnings, asked, second)
+        documents, warnings = build()
+        second_render = []
+        if runs_commands:
+            sleep_until_next_second()
+            second_render = get_second_render_if_different(documents, build()[0])
+    return RenderResult(documents, warnings, CapabilityUsage(None if "helm" in features else ()), second_render)
 
 
-def _write(contents: dict[str, bytes], links: dict[str, str], root: Path) -> None:
-    """What is read, and nothing else: what was overlooked is then missing, and no other kustomization in the way."""
+def _write_referenced_files(contents: dict[str, bytes], symlinks: dict[str, str], root: Path) -> None:
+    """Write only the referenced files, so that the build fails if it reads a file that was not checked."""
     for file, content in contents.items():
         (root / file).parent.mkdir(parents=True, exist_ok=True)
         (root / file).write_bytes(content)
-    for link, target in links.items():
+    for link, target in symlinks.items():
         (root / link).parent.mkdir(parents=True, exist_ok=True)
         (root / link).symlink_to(posixpath.relpath(target, posixpath.dirname(link) or "."))

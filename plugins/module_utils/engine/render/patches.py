@@ -1,7 +1,7 @@
-"""``patches`` of a definition: changes to what a source rendered, hooks included, of whatever kind the source is.
+"""Apply the `patches` of a definition to the rendered objects and hooks of any source.
 
-They mean what they mean in a kustomization whose resources are the rendered objects, since kustomize applies them. A
-patch that changes nothing because it matches nothing is an error: a name in it may be misspelt.
+kustomize applies the patches, so they behave as in a kustomization. Unlike in a kustomization, a patch that matches no
+object is an error, because its target is probably misspelled.
 """
 
 from __future__ import annotations
@@ -16,235 +16,198 @@ from pathlib import Path
 from typing import Any
 
 from ...common.errors import DocumentError, RenderError
-from ...common.executable import Output, ProgramError
-from ...k8s.manifest.objects import Manifest, SourceObject, flatten
-from ...k8s.manifest.yaml import read_documents
+from ...common.executable import CommandError, CommandOutput
+from ...k8s.manifest.objects import Manifest, SourceObject, flatten_lists
+from ...k8s.manifest.yaml import parse_documents
 from ...tools.git.repository import Checkout
 from ...tools.kustomize.cli import Kustomize
-from ...tools.kustomize.errors import patch_error, warnings_of
-from ...tools.kustomize.roundtrip import Identity, manifests_of_kustomize, outline, sort_out, text_for_kustomize
-from ..sources.base import Preparation, Rendered, SourceRequest, second_of
-from ..sources.git import committed_file
+from ...tools.kustomize.errors import parse_kustomize_warnings, parse_patch_error
+from ...tools.kustomize.roundtrip import (
+    ResourceId,
+    build_metadata_stub,
+    decode_kustomize_output,
+    encode_kustomize_input,
+    partition_objects,
+)
+from ..sources.base import PreparedRender, RenderRequest, RenderResult, get_second_render_if_different
+from ..sources.git import read_committed_file
 
-_CORRECT_TARGET = "correct target: each of its fields has to match, as a regular expression, from end to end"
 
+def with_patches(request: RenderRequest, prepared_render: PreparedRender) -> PreparedRender:
+    """Extend a render so that it also applies the patches of the definition.
 
-def patched(request: SourceRequest, preparation: Preparation) -> Preparation:
-    """The same render with the definition's patches applied; the same preparation when there are none.
-
-    :raises AddonError: a file of ``path`` is not there. Its ``render`` raises one for a patch that can't be applied.
+    Raises:
+        AddonError: A patch file cannot be read. Other patch errors are raised when the render runs.
     """
-    patches = [_patch(number, entry, request.checkout) for number, entry in enumerate(request.definition.patches)]
-    if not patches:
-        return preparation
-    kustomize = Kustomize(request.tools.kustomize(), request.tools.cache)
+    entries = request.definition.patches
+    if not entries:
+        return prepared_render
+    patches = [_read_patch(f"patches[{index}]", entry, request.gitops_checkout) for index, entry in enumerate(entries)]
+    kustomize = Kustomize(request.tools.find_kustomize(), request.tools.cache)
     inputs = {
-        **preparation.inputs,
-        "patches": [patch.identity() for patch in patches],
-        "kustomize": kustomize.version(),
+        **prepared_render.inputs,
+        "patches": [{**patch.settings, "patch": hashlib.sha256(patch.content).hexdigest()} for patch in patches],
+        "kustomize": kustomize.get_version(),
     }
-    patcher = _Patcher(kustomize, patches, request.tools.work)
-    return replace(preparation, inputs=inputs, render=lambda: patcher.changed(preparation.render()))
+    patcher = _Patcher(kustomize, patches, request.tools.work_dir)
+    return replace(prepared_render, inputs=inputs, render=lambda: patcher.apply(prepared_render.render()))
 
 
 @dataclass(frozen=True, slots=True)
 class _Patch:
-    """One entry: its place in the definition, the file that it is in (empty when it stands in the definition), and
-    ``target`` and ``options`` as written.
+    """One entry of `patches`.
+
+    Attributes:
+        field: The position in the definition, such as `patches[0]`.
+        file: The path of the patch file, or empty for an inline patch.
+        settings: The `target` and `options` of the entry, if it has them.
     """
 
-    place: str
+    field: str
     file: str
     content: bytes
-    fields: dict[str, Any]
+    settings: dict[str, Any]
 
-    def error(self, message: str, hint: str) -> RenderError:
-        return RenderError(message, subject=self.file, hint=hint, field=self.place)
-
-    def identity(self) -> dict[str, Any]:
-        return {**self.fields, "patch": hashlib.sha256(self.content).hexdigest()}
-
-
-def _patch(number: int, entry: dict[str, Any], checkout: Checkout) -> _Patch:
-    place = f"patches[{number}]"
-    fields: dict[str, Any] = {name: entry[name] for name in ("target", "options") if name in entry}
-    if "patch" in entry:
-        return _Patch(place, "", entry["patch"].encode(), fields)
-    path = posixpath.normpath(entry["path"])
-    return _Patch(place, path, committed_file(checkout, path, f"{place}.path"), fields)
+    def build_error(self, message: str, hint: str, location: str = "") -> RenderError:
+        return RenderError(message, subject=location or self.file, hint=hint, field=self.field)
 
 
 @dataclass(frozen=True, slots=True)
 class _Patcher:
-    """Applies patches; ``work`` is a private folder for temporary files."""
-
     kustomize: Kustomize
     patches: list[_Patch]
-    work: Path
+    work_dir: Path
 
-    def changed(self, rendered: Rendered) -> Rendered:
-        """:raises AddonError: a patch is none, matches nothing, or does not apply."""
-        named = [(patch, _named_by(patch)) for patch in self.patches]
-        documents, warnings = self._changed(rendered.documents, named)
-        # Patches may remove all that differed.
-        second = second_of(documents, self._changed(rendered.second, named)[0]) if rendered.second else []
-        return replace(rendered, documents=documents, warnings=[*rendered.warnings, *warnings], second=second)
+    def apply(self, result: RenderResult) -> RenderResult:
+        named = [(patch, resource_id) for patch in self.patches for resource_id in _parse_named_objects(patch)]
+        documents, warnings = self._patch(result.documents, named)
+        second_render = []
+        if result.second_render:
+            # The patches may overwrite all generated values.
+            second_render = get_second_render_if_different(documents, self._patch(result.second_render, named)[0])
+        return replace(result, documents=documents, warnings=[*result.warnings, *warnings], second_render=second_render)
 
-    def _changed(
-        self, documents: Sequence[SourceObject], named: Sequence[tuple[_Patch, list[Identity]]]
+    def _patch(
+        self, documents: Sequence[SourceObject], named: Sequence[tuple[_Patch, ResourceId]]
     ) -> tuple[list[SourceObject], list[str]]:
-        objects = list(flatten(documents))
-        parts = sort_out(objects)
-        for patch, identities in named:
-            for identity in identities:
-                if reason := parts.reasons.get(identity):
-                    raise _out_of_reach(patch, str(identity), reason)
-        fit, held = ([objects[place].manifest for place in places] for places in (parts.fit, parts.held))
-        output = self._built(fit, self.patches)
+        """Return the patched objects and the warnings. Objects that kustomize cannot handle are not patched."""
+        objects = list(flatten_lists(documents))
+        partition = partition_objects(objects)
+        supported = {index: objects[index].manifest for index in partition.supported_indexes}
+        unsupported = {index: objects[index].manifest for index in partition.unsupported_indexes}
+        targeted = [patch for patch in self.patches if "target" in patch.settings]
+        for patch, resource_id in [*named, *self._match_targets(targeted, list(unsupported.values()))]:
+            if reason := partition.unsupported_reasons.get(resource_id):
+                hint = "correct the source, or exclude the object from the patch"
+                raise patch.build_error(f"cannot patch {resource_id}: {reason}", hint)
+        original = list(supported.values())
+        output = self._build(original, self.patches)
         try:
-            made = manifests_of_kustomize(output.text)
+            patched = decode_kustomize_output(output.stdout)
         except DocumentError as error:
-            hint = "correct the patch that makes it so"
-            raise RenderError(error.message, hint=hint, field="patches") from error
-        self._check_targets(fit, made, held, parts.reasons)
-        placed = _with_sources(parts.fit, objects, made) | dict(zip(parts.held, held, strict=True))
-        changed = [SourceObject(placed[place], objects[place].source) for place in sorted(placed)]
-        return changed, warnings_of(output.errors, "patches")
+            raise RenderError(error.message, hint="correct the patch", field="patches") from error
+        self._require_matches(targeted, original, patched)
+        manifests = _index_patched_objects(supported, patched) | unsupported
+        objects = [SourceObject(manifests[index], objects[index].source) for index in sorted(manifests)]
+        return objects, parse_kustomize_warnings(output.stderr, "patches")
 
-    def _built(self, manifests: Sequence[Manifest], patches: Sequence[_Patch]) -> Output:
-        """:raises RenderError: the first patch that does not apply."""
-        found = self._attempt(manifests, patches)
-        if isinstance(found, Output):
-            return found
-        # Its errors don't say which patch they are about. The first so many apply, the first so many do not.
-        applies, fails, error = -1, len(patches), found
-        while fails - applies > 1:
-            middle = (applies + fails) // 2
-            found = self._attempt(manifests, patches[:middle])
-            if isinstance(found, Output):
-                applies = middle
-            else:
-                fails, error = middle, found
-        raise error
-
-    def _attempt(self, manifests: Sequence[Manifest], patches: Sequence[_Patch]) -> Output | RenderError:
-        """What comes out, or what is wrong, said of the last of the patches."""
-        with tempfile.TemporaryDirectory(dir=self.work) as work:
-            folder, temporary = Path(work, "files"), Path(work, "temporary")
-            folder.mkdir()
-            temporary.mkdir()
-            entries = []
-            for number, patch in enumerate(patches):
-                # As a file: kustomize quotes whole patches that stand in a kustomization, and never a file's content.
-                (folder / f"patch-{number}").write_bytes(patch.content)
-                entries.append({"path": f"patch-{number}", **patch.fields})
-            (folder / "objects.yaml").write_text(text_for_kustomize(manifests), encoding="utf-8", newline="")
+    def _build(self, manifests: Sequence[Manifest], patches: Sequence[_Patch]) -> CommandOutput:
+        with tempfile.TemporaryDirectory(dir=self.work_dir) as temporary:
+            root, work_dir = Path(temporary, "files"), Path(temporary, "temporary")
+            root.mkdir()
+            work_dir.mkdir()
+            for patch in patches:
+                # In errors, kustomize prints the content of an inline patch, but only the name of a patch file.
+                (root / patch.field).write_bytes(patch.content)
+            (root / "objects.yaml").write_text(encode_kustomize_input(manifests), encoding="utf-8", newline="")
+            entries = [{"path": patch.field, **patch.settings} for patch in patches]
             kustomization = {"resources": ["objects.yaml"], "patches": entries, "sortOptions": {"order": "fifo"}}
-            (folder / "kustomization.yaml").write_text(json.dumps(kustomization), encoding="utf-8")
+            (root / "kustomization.yaml").write_text(json.dumps(kustomization), encoding="utf-8")
             try:
-                return self.kustomize.build_own(folder, work=temporary)
-            except ProgramError as error:
-                last = patches[-1] if patches else None
-                found = patch_error(error.errors, folder.resolve(), last.place if last else "")
-                found.about(subject=last.file if last else "")
-                return found
+                return self.kustomize.build_trusted(root, work_dir=work_dir)
+            except CommandError as error:
+                raise parse_patch_error(error.stderr, root.resolve()) from None
 
-    def _check_targets(
-        self,
-        before: Sequence[Manifest],
-        after: Sequence[Manifest],
-        held: Sequence[Manifest],
-        reasons: dict[Identity, str],
-    ) -> None:
-        """See that each target selects something, of the objects as they were or as other patches made them.
+    def _require_matches(self, patches: list[_Patch], original: list[Manifest], patched: list[Manifest]) -> None:
+        """Raise `RenderError` if a target matches neither an original object nor the result of another patch."""
+        for manifests in (original, patched):
+            matched = {patch.field for patch, _ in self._match_targets(patches, manifests)}
+            patches = [patch for patch in patches if patch.field not in matched]
+        if patches:
+            hint = "correct the target. Each field is a regular expression that must match the whole value"
+            raise patches[0].build_error("the target matches no object", hint)
 
-        :raises RenderError: it does not, or it selects one of ``held``.
-        """
-        waiting = [patch for patch in self.patches if "target" in patch.fields]
-        for patch, identity in self._selected(waiting, held):
-            raise _out_of_reach(patch, str(identity), reasons[identity])
-        for manifests in (before, after):
-            found = {patch.place for patch, _ in self._selected(waiting, manifests)}
-            waiting = [patch for patch in waiting if patch.place not in found]
-        for patch in waiting:
-            raise patch.error("its target selects no object", _CORRECT_TARGET)
-
-    def _selected(self, patches: Sequence[_Patch], manifests: Sequence[Manifest]) -> Iterator[tuple[_Patch, Identity]]:
-        """Which targets select which objects. kustomize itself says so: it marks what it would patch."""
-        identified = {identity: manifest for manifest in manifests if (identity := Identity.of(manifest))}
-        if not patches or not identified:
+    def _match_targets(
+        self, patches: Sequence[_Patch], manifests: Sequence[Manifest]
+    ) -> Iterator[tuple[_Patch, ResourceId]]:
+        """Yield each patch with each object that it targets, by letting kustomize add a probe field to the matches."""
+        by_id = {ResourceId.from_manifest(manifest): manifest for manifest in manifests}
+        stubs = [build_metadata_stub(manifest) for resource_id, manifest in by_id.items() if resource_id]
+        if not patches or not stubs:
             return
-        marks = [
+        probes = [
             replace(
                 patch,
-                content=json.dumps([{"op": "add", "path": f"/{number}", "value": True}]).encode(),
-                fields={"target": patch.fields["target"]},
+                content=json.dumps([{"op": "add", "path": f"/{index}", "value": True}]).encode(),
+                settings={"target": patch.settings["target"]},
             )
-            for number, patch in enumerate(patches)
+            for index, patch in enumerate(patches)
         ]
-        output = self._built([outline(manifest) for manifest in identified.values()], marks)
-        for manifest in manifests_of_kustomize(output.text):
-            identity = Identity.of(manifest)
-            assert identity is not None
-            for number, patch in enumerate(patches):
-                if str(number) in manifest:
-                    yield patch, identity
+        for stub in decode_kustomize_output(self._build(stubs, probes).stdout):
+            resource_id = ResourceId.from_manifest(stub)
+            assert resource_id is not None
+            yield from ((patch, resource_id) for index, patch in enumerate(patches) if str(index) in stub)
 
 
-def _out_of_reach(patch: _Patch, title: str, reason: str) -> RenderError:
-    return patch.error(f"{title} can't be patched: {reason}", "correct the source, or patch other objects alone")
+def _read_patch(field: str, entry: dict[str, Any], checkout: Checkout) -> _Patch:
+    settings: dict[str, Any] = {name: entry[name] for name in ("target", "options") if name in entry}
+    if "patch" in entry:
+        return _Patch(field, "", entry["patch"].encode(), settings)
+    path = posixpath.normpath(entry["path"])
+    return _Patch(field, path, read_committed_file(checkout, path, f"{field}.path"), settings)
 
 
-def _named_by(patch: _Patch) -> list[Identity]:
-    """The objects that a merge patch without a target names.
+def _parse_named_objects(patch: _Patch) -> list[ResourceId]:
+    """Return the objects that a strategic merge patch without a target applies to.
 
-    :raises AddonError: it is no patch, or one that kustomize would do nothing with, without a word.
+    Raises:
+        AddonError: The patch is malformed, or kustomize would silently ignore it.
     """
     try:
-        documents = read_documents(patch.content, patch.file or "patch")
+        documents = parse_documents(patch.content, patch.file or "patch")
     except DocumentError as error:
-        error.about(field=patch.place)
+        error.with_context(field=patch.field)
         raise
-    values = [document.value for document in documents]
-    if not any(values):
-        raise patch.error("is empty", "remove it")
-    if isinstance(values[0], list) and len(values) == 1:
+    if not any(document.value for document in documents):
+        raise patch.build_error("the patch is empty", "remove the patch")
+    if len(documents) == 1 and isinstance(documents[0].value, list):
         return []
-    identities = []
+    resource_ids = []
     for document in documents:
         if not isinstance(document.value, dict):
-            raise RenderError(
-                "is neither a merge patch (an object) nor a JSON patch (one list of operations)",
-                subject=document.place,
-                hint="correct it",
-                field=patch.place,
-            )
-        identity = Identity.of(document.value)
-        if identity is None:
-            raise RenderError(
-                "a merge patch lacks kind or metadata.name",
-                subject=document.place,
-                hint="kustomize needs them also where a target is given, which then counts instead",
-                field=patch.place,
-            )
-        identities.append(identity)
-    return identities if "target" not in patch.fields else []
+            hint = "write a strategic merge patch (a map) or a JSON patch (one list of operations)"
+            raise patch.build_error("not a valid patch", hint, document.location)
+        if (resource_id := ResourceId.from_manifest(document.value)) is None:
+            message = "a strategic merge patch requires kind and metadata.name"
+            raise patch.build_error(message, "add both fields, even if the patch has a target", document.location)
+        resource_ids.append(resource_id)
+    return [] if "target" in patch.settings else resource_ids
 
 
-def _with_sources(fit: Sequence[int], objects: Sequence[SourceObject], made: Sequence[Manifest]) -> dict[int, Manifest]:
-    """What kustomize made of objects, by their place in the source. It keeps their order, and patches delete some."""
-    if len(made) == len(fit):
-        return dict(zip(fit, made, strict=True))
-    known = {Identity.of(objects[place].manifest): place for place in fit}
-    found = [known.get(Identity.of(manifest)) for manifest in made]
-    left = sorted(set(fit) - set(found))
-    placed: dict[int, Manifest] = {}
-    last = -1
-    for place, manifest in zip(found, made, strict=True):
-        if place is None:
-            # Renamed, while others were deleted: which of two neighbours it was matters to messages alone.
-            place = next((one for one in left if one > last), left[0])
-            left.remove(place)
-        placed[place] = manifest
-        last = place
-    return placed
+def _index_patched_objects(original: dict[int, Manifest], patched: Sequence[Manifest]) -> dict[int, Manifest]:
+    """Key the patched objects by their index in the source. Patches keep the order, but can delete and rename."""
+    if len(patched) == len(original):
+        return dict(zip(original, patched, strict=True))
+    index_by_id = {ResourceId.from_manifest(manifest): index for index, manifest in original.items()}
+    indexes = [index_by_id.get(ResourceId.from_manifest(manifest)) for manifest in patched]
+    unused = sorted(original.keys() - set(indexes))
+    result: dict[int, Manifest] = {}
+    previous = -1
+    for index, manifest in zip(indexes, patched, strict=True):
+        if index is None:
+            # The object was renamed. A wrong guess affects only the file name in messages.
+            index = next((candidate for candidate in unused if candidate > previous), unused[0])
+            unused.remove(index)
+        result[index] = manifest
+        previous = index
+    return result

@@ -1,205 +1,205 @@
-"""The second step: renders one add-on to a bundle, with every object placed, labelled and identified."""
+"""Render an add-on into a bundle: fetch the source, render it, apply the patches and normalize the objects."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import Any
+from collections.abc import Iterable
+from dataclasses import replace
+from functools import partial
 
 from ...addon.bundle import Bundle, BundleObject
+from ...common.cache import CacheDirectory
 from ...common.codec import keyed_hash
 from ...common.errors import RenderError
-from ...common.text import listed
-from ...k8s.manifest.crds import api_versions_of, describe_kind, kinds_brought
-from ...k8s.manifest.graph import check_order
-from ...k8s.manifest.objects import GroupKind, Manifest, SourceObject, flatten
+from ...common.executable import Executable
+from ...common.text import format_list
+from ...k8s.api.discovery import Discovery
+from ...k8s.manifest.crds import format_gvk, list_provided_api_versions, list_provided_kinds
+from ...k8s.manifest.graph import validate_object_graph
+from ...k8s.manifest.objects import Manifest, flatten_lists
 from ...tools.git.repository import Checkout
-from ...tools.helm.analysis import Asked, ClusterFacts
-from ..run.context import Progress, Session
-from ..run.dependencies import bundles_of_dependencies
-from ..sources.base import Preparation, Rendered, Source, SourceRequest
-from ..sources.git import source_checkout, tools_of
-from .cache import RENDER_SCHEMA, find_or_render
-from .generated import paired, paired_hooks, renamed, stable, stable_forms
-from .helm import HelmSource
-from .kustomize import KustomizeSource
-from .normalize import Namespaced, Normalised, normalise
-from .patches import patched
-from .plain import PlainSource
+from ...tools.helm.analysis import Capabilities, CapabilityUsage
+from ..run.context import AddonContext
+from ..run.dependencies import load_dependency_bundles
+from ..sources.base import Renderer, RenderRequest, RenderTools
+from ..sources.git import resolve_source_checkout
+from .cache import RENDER_SCHEMA_VERSION, render_with_cache
+from .generated import (
+    build_stable_manifests,
+    find_generated_name_objects,
+    pair_hooks,
+    pair_objects,
+    replace_generated_values,
+)
+from .helm import HelmRenderer
+from .kustomize import KustomizeRenderer
+from .normalize import ScopeLookup, normalize_objects
+from .patches import with_patches
+from .plain import PlainRenderer
+from .release_mode import render_as_install_or_upgrade
 
-# The source kinds there are, in the order they are asked. A new one is a file beside this one and a name here.
-#
-# They are imported by name since a module that is shipped to another host only brings what is imported statically.
+RENDERERS: tuple[Renderer, ...] = (HelmRenderer(), KustomizeRenderer(), PlainRenderer())
+"""The renderers in order of precedence. Import them statically, or Ansible does not ship them with the module."""
 
-
-SOURCES: tuple[Source, ...] = (HelmSource(), KustomizeSource(), PlainSource())
-"""A folder with a ``Chart.yaml`` is a chart, whatever else is in it. Plain YAML takes every other folder."""
-
-
-def source_for(request: SourceRequest) -> Source:
-    """The source kind that renders this definition."""
-    return next(source for source in SOURCES if source.accepts(request))
-
-
-_MOST_NAMED = 5
+# A new version of the cluster or of a binary does not make the next render an upgrade.
+_VERSION_INPUTS = frozenset({"cluster", "helm", "kustomize"})
 
 
-def render_bundle(session: Session, name: str, progress: Progress, started: list[str], upgrade: bool) -> Bundle:
-    definition = session.directory.definition(name).definition
-    tools = tools_of(session, started, lambda text: progress(f"{name}: {text}"))
-    gitops = Checkout.open(session.info.repository, session.info.commit, bare=bool(session.info.remote))
-    brought = [item.manifest for bundle in bundles_of_dependencies(session, name) for item in bundle.objects]
-    now = _cluster(session, upgrade)
-    # As it will be when this add-on's turn comes: what its dependencies bring is served by then.
-    cluster = now.with_kinds(api_versions_of(brought))
-    source_of = source_checkout(session, definition, gitops, tools)
-    request = SourceRequest(definition, gitops, source_of, cluster, tools, now.api_versions)
-    made = _made(request)
-    scopes = _scopes(session, [*brought, *(document.manifest for document in made.documents)])
+def render_bundle(addon: AddonContext) -> Bundle:
+    """Render an add-on for the cluster as it will be after its dependencies are installed.
 
-    def normalised_from(documents: list[SourceObject]) -> Normalised:
-        return normalise(
-            documents,
-            addon=name,
-            namespace=definition.namespace,
-            create_namespace=definition.create_namespace,
-            state_namespace=session.info.options.state_namespace,
-            namespaced=scopes,
-        )
+    Raises:
+        AddonError: The source cannot be fetched or rendered, or it contains an invalid object.
+    """
+    definition, info, discovery = addon.definition, addon.info, addon.cluster.discovery
+    commands_run: list[str] = []
+    tools = build_render_tools(addon, commands_run)
+    gitops_checkout = Checkout.open(info.repository, info.commit, bare=bool(info.remote))
+    source_checkout = resolve_source_checkout(addon.directory, info, definition, gitops_checkout, tools)
+    dependency_manifests = _list_manifests(load_dependency_bundles(addon))
+    # A temporarily unavailable API group still counts as served.
+    served = frozenset([*discovery.list_api_versions(), *discovery.stale_group_versions])
+    expected = served.union(list_provided_api_versions(dependency_manifests))
 
-    normalised = normalised_from(made.documents)
-    again = normalised_from(made.second) if made.second else normalised
-    objects, hooks = paired(normalised.objects, again.objects), paired_hooks(normalised.hooks, again.hooks)
-    stable_hooks = [stable(hook.manifest, hook.second) for hook in hooks]
-    # A hook gets its namespace when its kind comes to be served, and that is no new version of the add-on.
-    stable_hooks = [{**one, "metadata": {"namespace": definition.namespace, **one["metadata"]}} for one in stable_hooks]
-    digest = keyed_hash(session.key, [stable_forms(normalised.objects, again.objects), stable_hooks])
-    sees_itself = made.rendered.connected or made.rendered.asked.upgrade
-    render_key = [*made.inputs, definition.namespace, definition.create_namespace, *([] if made.keep else [digest])]
-    check_order([item.manifest for item in objects])
-    return Bundle(
-        name=name,
-        source_kind=made.kind,
-        commit=source_of.commit,
-        revision=made.preparation.revision,
-        digest=digest,
-        render_key=keyed_hash(session.key, render_key),
-        objects=objects,
-        hooks=hooks,
-        tests=normalised.tests,
-        warnings=[
-            *filter(None, [source_of.news]),
-            *made.rendered.warnings,
-            *_doubts(session, made.rendered.asked),
-            *normalised.warnings,
-            *_chance(objects, renamed(normalised.objects, again.objects)),
-        ],
-        from_cache=made.from_cache,
-        started=started,
-        connected=made.rendered.connected,
-        record_version=session.record(name).resource_version if sees_itself else None,
-        source_key=keyed_hash(session.key, made.preparation.inputs) if sees_itself and hooks else "",
-        install_key=_install_key(session, made) if made.rendered.asked.upgrade else "",
-        incomplete=made.rendered.incomplete,
+    def render(is_upgrade: bool) -> Bundle:
+        capabilities = Capabilities(discovery.server_version, expected, is_upgrade)
+        request = RenderRequest(definition, gitops_checkout, source_checkout, capabilities, tools, served)
+        return _build_bundle(addon, request, dependency_manifests)
+
+    bundle = render_as_install_or_upgrade(addon.cluster, addon.resource, render, adopt=definition.adopt)
+    return replace(bundle, commands_run=commands_run)
+
+
+def build_render_tools(addon: AddonContext, command_log: list[str]) -> RenderTools:
+    """Collect the tools for a render. Each command that runs, such as `helm template`, is added to `command_log`."""
+    options = addon.info.options
+    timeout = options.command_timeout
+    return RenderTools(
+        cache=CacheDirectory.open(options.cache_directory),
+        find_helm=partial(Executable.find, "helm", options.helm, timeout, command_log.append),
+        find_kustomize=partial(Executable.find, "kustomize", options.kustomize, timeout, command_log.append),
+        allowed_kustomize_features=frozenset(options.kustomize_allow),
+        work_dir=addon.directory.ensure_subdirectory("work"),
+        timed_out_repositories=addon.timed_out_repositories,
+        on_progress=addon.report_progress,
+        connect=addon.connection.open_helm_connection,
     )
 
 
-@dataclass(frozen=True, slots=True)
-class _Made:
-    """A render, and what it was made of; ``keep`` tells whether its inputs are all that it was made of."""
-
-    kind: str
-    preparation: Preparation
-    rendered: Rendered
-    from_cache: bool
-    documents: list[SourceObject]
-    second: list[SourceObject]
-    inputs: list[Any]
-    keep: bool
+def select_renderer(request: RenderRequest) -> Renderer:
+    """Return the first renderer that supports the source."""
+    return next(renderer for renderer in RENDERERS if renderer.can_render(request))
 
 
-def _made(request: SourceRequest) -> _Made:
-    source = source_for(request)
+def get_provisional_render_reason(discovery: Discovery, bundle: Bundle, dependency_bundles: Iterable[Bundle]) -> str:
+    """Explain why a sync may render different objects. Return an empty string if the bundle is final."""
+    if bundle.incomplete_reason or not bundle.used_cluster:
+        return bundle.incomplete_reason
+    for group, version, kind, _ in list_provided_kinds(_list_manifests(dependency_bundles)):
+        if discovery.find(group, version, kind) is None:
+            return f'the chart uses "lookup", and a dependency has not installed {format_gvk(group, version, kind)} yet'
+    return ""
+
+
+def _build_bundle(addon: AddonContext, request: RenderRequest, dependency_manifests: list[Manifest]) -> Bundle:
+    definition, discovery = request.definition, addon.cluster.discovery
+    renderer = select_renderer(request)
     try:
-        preparation = patched(request, source.prepare(request))
-        rendered, from_cache = find_or_render(source.kind, preparation, request.cluster, request.tools.cache)
+        prepared = with_patches(request, renderer.prepare(request))
+        result, from_cache = render_with_cache(renderer.kind, prepared, request.capabilities, request.tools.cache)
     except OSError as error:
-        raise RenderError(
-            f"temporary files can't be written: {error.strerror}", hint="make room, or set XDG_RUNTIME_DIR or TMPDIR"
-        ) from error
-    documents, second = list(flatten(rendered.documents)), list(flatten(rendered.second))
-    inputs = [RENDER_SCHEMA, source.kind, preparation.inputs, rendered.asked.answers(request.cluster)]
-    keep = preparation.keep and not rendered.connected
-    return _Made(source.kind, preparation, rendered, from_cache, documents, second, inputs, keep)
+        hint = "free up disk space, or set XDG_RUNTIME_DIR or TMPDIR to another directory"
+        raise RenderError(f"cannot write temporary files: {error.strerror}", hint=hint) from error
+
+    documents, usage = list(flatten_lists(result.documents)), result.capability_usage
+    normalize = partial(
+        normalize_objects,
+        addon=addon.name,
+        namespace=definition.namespace,
+        create_namespace=definition.create_namespace,
+        state_namespace=addon.info.options.state_namespace,
+        is_namespaced=_build_scope_lookup(discovery, [*dependency_manifests, *(item.manifest for item in documents)]),
+    )
+    first = normalize(documents)
+    second = normalize(result.second_render) if result.second_render else first
+    objects, hooks = pair_objects(first.objects, second.objects), pair_hooks(first.hooks, second.hooks)
+    validate_object_graph([item.manifest for item in objects])
+
+    compute_hash = partial(keyed_hash, addon.connection.hash_key)
+    stable_hooks = [_build_stable_hook(hook, definition.namespace) for hook in hooks]
+    digest = compute_hash([build_stable_manifests(first.objects, second.objects), stable_hooks])
+    key_parts = [RENDER_SCHEMA_VERSION, renderer.kind, prepared.inputs, usage.evaluate(request.capabilities)]
+    key_parts += [definition.namespace, definition.create_namespace]
+    if not prepared.cacheable or result.uses_lookup:
+        # The inputs alone do not determine such a render.
+        key_parts.append(digest)
+    install_inputs = {name: value for name, value in prepared.inputs.items() if name not in _VERSION_INPUTS}
+    changes_after_install = result.uses_lookup or usage.uses_is_upgrade
+    return Bundle(
+        name=addon.name,
+        source_kind=renderer.kind,
+        commit=request.source_checkout.commit,
+        revision=prepared.revision,
+        digest=digest,
+        render_key=compute_hash(key_parts),
+        objects=objects,
+        hooks=hooks,
+        test_hooks=first.tests,
+        warnings=[
+            *result.warnings,
+            *_check_unavailable_groups(discovery, usage),
+            *first.warnings,
+            *_list_generated_value_warnings(objects, second.objects),
+        ],
+        from_cache=from_cache,
+        used_cluster=result.uses_lookup,
+        addon_resource_version=addon.resource.resource_version if changes_after_install else None,
+        source_key=compute_hash(prepared.inputs) if changes_after_install and hooks else "",
+        install_key=compute_hash(install_inputs) if usage.uses_is_upgrade else "",
+        incomplete_reason=result.incomplete_reason,
+    )
 
 
-def _chance(objects: list[BundleObject], anew: list[BundleObject]) -> list[str]:
-    """Warnings about what comes out differently each time; for hooks that is how they run again."""
-    warnings = []
-    if made_up := [str(item.key) for item in objects if item.second is not None]:
-        warnings.append(f"made up by the chart and kept as they are in the cluster: {listed(made_up, _MOST_NAMED)}")
-    if anew:
-        names = listed([str(item.key) for item in anew], _MOST_NAMED)
-        warnings.append(f"gets a new name with each render, so that each sync makes it anew: {names}")
-    return warnings
+def _list_manifests(bundles: Iterable[Bundle]) -> list[Manifest]:
+    return [item.manifest for bundle in bundles for item in bundle.objects]
 
 
-def _install_key(session: Session, made: _Made) -> str:
-    """Without the versions of cluster and programs: nobody upgrades an add-on by upgrading those."""
-    inputs = made.preparation.inputs
-    return keyed_hash(session.key, {part: inputs[part] for part in inputs.keys() - {"cluster", "helm", "kustomize"}})
+def _build_stable_hook(hook: BundleObject, namespace: str) -> Manifest:
+    manifest = replace_generated_values(hook.manifest, hook.second_render)
+    # A hook gets its namespace only once its kind is served. Adding the namespace must not change the digest.
+    return {**manifest, "metadata": {"namespace": namespace, **manifest["metadata"]}}
 
 
-def _doubts(session: Session, asked: Asked) -> list[str]:
-    """A warning when part of the API list could not be had, and the render may have looked for it.
+def _build_scope_lookup(discovery: Discovery, manifests: list[Manifest]) -> ScopeLookup:
+    """Look up scopes in discovery, then in the CRDs among `manifests`. All versions of a kind have the same scope."""
+    crd_scopes = {(group, kind): namespaced for group, _, kind, namespaced in list_provided_kinds(manifests)}
 
-    :raises RenderError: when it did look for just that: what it would leave out, a sync would prune.
+    def is_namespaced(group: str, version: str, kind: str) -> bool | None:
+        resource = discovery.find_or_preferred(group, version, kind)
+        return resource.namespaced if resource else crd_scopes.get((group, kind))
+
+    return is_namespaced
+
+
+def _check_unavailable_groups(discovery: Discovery, usage: CapabilityUsage) -> list[str]:
+    """Return a warning if the chart may have checked for a kind of an unavailable API group.
+
+    Raises:
+        RenderError: The chart did check for such a kind. A sync would prune the objects that the chart omitted.
     """
-    stale = session.discovery.stale
-    for api_version in asked.api_versions or ():
-        if any(api_version.startswith(f"{group_version}/") for group_version in stale):
-            raise RenderError(
-                f"it depends on whether {api_version} is served, and the server of that API group does not answer",
-                hint="try again when it does",
-            )
-    if asked.api_versions is None and stale:
-        return [f"rendered without the kinds of {listed(stale, 3)}, whose server does not answer"]
+    unavailable = discovery.stale_group_versions
+    for api_version in usage.api_versions or ():
+        if any(api_version.startswith(f"{group_version}/") for group_version in unavailable):
+            message = f"the chart checks for {api_version}, but that API group is unavailable"
+            raise RenderError(message, hint="try again later")
+    if usage.api_versions is None and unavailable:
+        return [f"rendered without the kinds of these unavailable API groups: {format_list(unavailable, 3)}"]
     return []
 
 
-def _cluster(session: Session, upgrade: bool) -> ClusterFacts:
-    discovery = session.discovery
-    # A group whose server is down for a moment is served all the same.
-    served = frozenset([*discovery.api_versions(), *discovery.stale])
-    return ClusterFacts(discovery.server_version, served, upgrade)
-
-
-def _scopes(session: Session, manifests: list[Manifest]) -> Namespaced:
-    """Scope by what the cluster serves, else by the CustomResourceDefinitions among these.
-
-    A kind has one scope in all its versions: an object whose version is gone keeps its identity.
-    """
-    coming: dict[GroupKind, bool] = {
-        (group, kind): inside for group, _version, kind, inside in kinds_brought(manifests)
-    }
-
-    def namespaced(group: str, version: str, kind: str) -> bool | None:
-        resource = session.discovery.nearest(group, version, kind)
-        return resource.namespaced if resource else coming.get((group, kind))
-
-    return namespaced
-
-
-# Renders that say nothing final: a chart asked the cluster, and will find more there when its turn comes.
-
-
-def why_open(session: Session, bundle: Bundle) -> str:
-    """Why the render may not be what a sync will apply, empty when it is."""
-    if bundle.incomplete:
-        return bundle.incomplete
-    if not bundle.connected:
-        return ""
-    brought = (item.manifest for other in bundles_of_dependencies(session, bundle.name) for item in other.objects)
-    for group, version, kind, _ in kinds_brought(brought):
-        if session.discovery.find(group, version, kind) is None:
-            return f"its chart asks the cluster, which will have {describe_kind(group, version, kind)} by then"
-    return ""
+def _list_generated_value_warnings(objects: list[BundleObject], second_render: list[BundleObject]) -> list[str]:
+    warnings = []
+    if keys := [str(item.key) for item in objects if item.second_render is not None]:
+        warnings.append(f"fields that the chart generates keep their live values in {format_list(keys, 5)}")
+    if keys := [str(item.key) for item in find_generated_name_objects(objects, second_render)]:
+        warnings.append(f"every sync recreates the objects with generated names: {format_list(keys, 5)}")
+    return warnings

@@ -1,139 +1,138 @@
-"""What a reviewer of a run gets to see, before it has a form: the run's facts, its add-ons, and what matters most."""
+"""The data in a report, and the rules for ranking and summarizing plan items in every output format."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import TypeVar
 
-from ...addon.plan import CHANGES, Plan, PlanItem
-from ...addon.result import Outcome
-from ...common.text import counted, printable
+from ...addon.plan import CHANGE_ACTIONS, Plan, PlanItem
+from ...addon.result import AddonResult
+from ...common.text import format_count, sanitize_line
 from ...k8s.manifest.objects import ObjectKey
 
-T = TypeVar("T")
+CREATE_RANK = 4
+"""The display rank of a new object. Changes to existing objects have lower ranks."""
 
 
 @dataclass(frozen=True, slots=True)
-class ReviewedAddon:
-    """One add-on of a run.
+class AddonReport:
+    """One add-on in a report. `phase`, `reason` and `message` come from its summary row.
 
-    ``plan`` is ``None`` when there is none: it could not be rendered or planned, or its definition left git. ``phase``
-    and ``why`` are those of the summary; ``warnings`` are the render's.
+    Attributes:
+        plan: None if the add-on is orphaned, or could not be rendered or planned.
+        warnings: The redacted render warnings.
     """
 
     name: str
     phase: str
-    why: str
-    outcome: Outcome
+    reason: str
+    message: str
+    result: AddonResult
     plan: Plan | None = None
     revision: str = ""
-    warnings: list[str] = field(default_factory=list)
+    warnings: Sequence[str] = field(default_factory=list)
 
     @property
     def pending(self) -> bool:
-        """Whether a sync would do something that was planned, also if a gate or a pause holds it back."""
-        return self.plan.pending if self.plan else self.outcome.pending
+        """True if the add-on has changes, even if it is gated or suspended."""
+        return self.plan.pending if self.plan else self.result.pending
 
 
 @dataclass(frozen=True, slots=True)
-class Review:
-    """A run to be reviewed.
+class RunReport:
+    """The report of a run. The fields mirror `RunInfo`.
 
-    ``comparable`` is false when digests and stand-ins of secrets were made with a key of this run alone. ``invalid``
-    tells what is wrong with definition files that have no name to go by. ``context`` is that of the kubeconfig, empty
-    when none was used.
+    Attributes:
+        definition_errors: The errors of the invalid files whose add-on cannot be determined.
     """
 
     commit: str
     server: str
     server_version: str
-    check: bool
-    comparable: bool
-    addons: list[ReviewedAddon]
-    invalid: list[str] = field(default_factory=list)
+    check_mode: bool
+    digests_comparable: bool
+    addons: list[AddonReport]
+    definition_errors: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     context: str = ""
 
 
-def pending_items(plan: Plan) -> list[PlanItem]:
-    """What a sync would change, and what it could not carry out; each item once, in the order of the plan."""
-    return [item for item in _with_hooks(plan) if item.pending]
+def get_pending_items(plan: Plan) -> list[PlanItem]:
+    """Return the hooks and objects that a sync changes or cannot apply, in execution order."""
+    return [item for item in _list_items_and_hooks(plan) if item.pending]
 
 
-def told_items(plan: Plan) -> list[PlanItem]:
-    """The same, and objects of which only this is to be told: fields of theirs are left as they are."""
-    return [item for item in _with_hooks(plan) if item.pending or any(one.notable for one in item.yields)]
+def get_reportable_items(plan: Plan) -> list[PlanItem]:
+    """Return the pending items, and the unchanged objects that have ignored fields."""
+    return [
+        item
+        for item in _list_items_and_hooks(plan)
+        if item.pending or any(ignored.is_reportable for ignored in item.ownership.ignored_fields)
+    ]
 
 
-def _with_hooks(plan: Plan) -> list[PlanItem]:
-    before = [hook for hook in plan.hooks.due if hook.event == plan.hooks.event("pre")]
-    return [*before, *plan.items, *plan.hooks.due[len(before) :]]
-
-
-def importance(item: PlanItem) -> int:
-    """Rank for a reader who may not get to the end: what is lost comes first, what is only new last."""
+def get_display_rank(item: PlanItem) -> int:
+    """Rank an item for truncated output. Deletions come first, then errors, ownership changes, updates and creates."""
+    ownership = item.ownership
     if item.action in ("prune", "replace"):
         return 0
-    if not item.settled:
+    if not item.is_resolved:
         return 1
-    if item.action in CHANGES and (item.takes_over or item.absorbs or item.removes or item.repairs):
+    if item.action in CHANGE_ACTIONS and (
+        ownership.takeovers or ownership.migrated_managers or ownership.removed_fields or ownership.repairs
+    ):
         return 2
-    if item.action in ("update", "adopt") or item.event:
+    if item.action in ("update", "adopt") or item.origin.event:
         return 3
-    return 4 if item.action == "create" else 5
+    return CREATE_RANK if item.action == "create" else CREATE_RANK + 1
 
 
-def most_important(items: Sequence[PlanItem], most: int) -> list[PlanItem]:
-    """At most so many of the items, in their own order."""
-    return foremost(items, importance, most)
+def select_top_items(items: Sequence[PlanItem], limit: int) -> list[PlanItem]:
+    """Return the `limit` most important items in their original order."""
+    ranked = sorted(range(len(items)), key=lambda index: get_display_rank(items[index]))
+    return [items[index] for index in sorted(ranked[:limit])]
 
 
-def foremost(things: Sequence[T], rank: Callable[[T], int], most: int) -> list[T]:
-    """At most so many, those of the lowest rank, in their own order."""
-    ranked = sorted(range(len(things)), key=lambda index: rank(things[index]))
-    return [things[index] for index in sorted(ranked[:most])]
-
-
-def grouped_warnings(items: Iterable[PlanItem]) -> dict[str, list[ObjectKey]]:
-    """The server's warnings, each text once, with the objects that it was about."""
+def group_warnings(items: Iterable[PlanItem]) -> dict[str, list[ObjectKey]]:
+    """Map each distinct warning to the objects that have it."""
     grouped: dict[str, list[ObjectKey]] = {}
     for item in items:
-        for text in dict.fromkeys(map(printable, item.warnings)):
-            grouped.setdefault(text, []).append(item.key)
+        for warning in dict.fromkeys(map(sanitize_line, item.warnings)):
+            grouped.setdefault(warning, []).append(item.key)
     return grouped
 
 
-def warning_lines(items: Iterable[PlanItem], most: int) -> list[str]:
-    """The server's warnings as lines, the same text once: ``ConfigMap web/a: deprecated (and 99 more objects)``."""
-    grouped = grouped_warnings(items)
-    lines = [f"{keys[0]}: {text}{_and_more(keys)}" for text, keys in list(grouped.items())[:most]]
-    return [*lines, f"… {len(grouped) - most} more warnings"] if len(grouped) > most else lines
-
-
-def ownership_lines(item: PlanItem, most: int) -> list[str]:
-    """What applying does to the fields of others, in words, at most so many lines of each sort."""
-    yields = [
-        f"leaves {one.field} {f'to {one.manager}' if one.manager else 'as it is'}: {one.reason}" for one in item.yields
+def format_warnings(items: Iterable[PlanItem], limit: int) -> list[str]:
+    """Return one line per distinct warning, such as `ConfigMap web/a: deprecated (and 99 more objects)`."""
+    lines = [
+        f"{first}: {warning}" + (f" (and {format_count(len(others), 'more object')})" if others else "")
+        for warning, (first, *others) in group_warnings(items).items()
     ]
-    return [
-        printable(line)
-        for lines in (
-            [f"takes {one.field} from {one.manager}" for one in item.takes_over],
-            [f"shares {one.field} with {one.manager}" for one in item.shares],
-            yields,
-            [f"absorbs the fields of {manager}" for manager in item.absorbs],
-            [f"removes {path}" for path in item.removes],
-            [f"repairs {one.title}" for one in item.repairs],
-        )
-        for line in bounded(lines, most)
-    ]
+    return [*lines[:limit], f"… {format_count(len(lines) - limit, 'more warning')}"] if len(lines) > limit else lines
 
 
-def bounded(lines: Sequence[str], most: int) -> list[str]:
-    """At most so many, with a last one that says how many there were besides."""
-    return [*lines[:most], f"… {len(lines) - most} more"] if len(lines) > most else list(lines)
+def format_ownership_changes(item: PlanItem, limit: int) -> list[str]:
+    """Describe the effects of an apply on field ownership, with up to `limit` lines for each type of effect."""
+    ownership = item.ownership
+    groups = (
+        [f"takes over {taken.field} from {taken.manager}" for taken in ownership.takeovers],
+        [f"shares {shared.field} with {shared.manager}" for shared in ownership.shared_fields],
+        [
+            f"ignores {ignored.field}{f' (managed by {ignored.manager})' if ignored.manager else ''}: {ignored.reason}"
+            for ignored in ownership.ignored_fields
+        ],
+        [f"migrates field ownership from {manager}" for manager in ownership.migrated_managers],
+        [f"removes {path}" for path in ownership.removed_fields],
+        [f"repairs {repair.description}" for repair in ownership.repairs],
+    )
+    return [sanitize_line(line) for lines in groups for line in truncate_lines(lines, limit)]
 
 
-def _and_more(keys: list[ObjectKey]) -> str:
-    return f" (and {counted(len(keys) - 1, 'more object')})" if len(keys) > 1 else ""
+def truncate_lines(lines: Sequence[str], limit: int) -> list[str]:
+    """Return the first `limit` lines, followed by the number of omitted lines if there are any."""
+    return [*lines[:limit], f"… {len(lines) - limit} more"] if len(lines) > limit else list(lines)
+
+
+def _list_items_and_hooks(plan: Plan) -> list[PlanItem]:
+    pre_hooks = [hook for hook in plan.hooks.pending if hook.origin.event == plan.hooks.find_event("pre")]
+    return [*pre_hooks, *plan.items, *plan.hooks.pending[len(pre_hooks) :]]

@@ -1,6 +1,6 @@
-"""The plan of a whole run as JSON for programs; ``plan_document_schema`` documents it, ``docs/preview.md`` explains it.
+"""Build the plan JSON. Its schema is docs/plan.schema.json.
 
-It holds what would change, masked, and digests; no bodies and no fingerprints. What is empty is left out of an item.
+The document contains redacted patches and digests. It never contains desired objects or fingerprints.
 """
 
 from __future__ import annotations
@@ -8,88 +8,104 @@ from __future__ import annotations
 from dataclasses import asdict
 from typing import Any
 
-from ...addon.permissions import MissingRight
-from ...addon.plan import SCHEMA_VERSION, PlanItem
+from ...addon.permissions import MissingPermission
+from ...addon.plan import PLAN_SCHEMA_VERSION, Plan, PlanItem
+from ...common.reasons import Reason
 from ...k8s.manifest.objects import ObjectKey
-from .model import Review, ReviewedAddon
+from .model import AddonReport, RunReport
 
 
-def plan_document(review: Review) -> dict[str, Any]:
-    """The document; patches are shared with the plans, not copied."""
+def build_plan_json(report: RunReport) -> dict[str, Any]:
+    """Build the document for a run. It shares its patches with the plans, so do not modify it."""
     return {
-        "schemaVersion": SCHEMA_VERSION,
-        "commit": review.commit,
-        "server": review.server,
-        "serverVersion": review.server_version,
-        "check": review.check,
-        "comparable": review.comparable,
-        "invalid": review.invalid,
-        "warnings": review.warnings,
-        "addons": {addon.name: _addon(addon) for addon in review.addons},
+        "schemaVersion": PLAN_SCHEMA_VERSION,
+        "commit": report.commit,
+        "server": report.server,
+        "serverVersion": report.server_version,
+        "check": report.check_mode,
+        "comparable": report.digests_comparable,
+        "invalid": report.definition_errors,
+        "warnings": report.warnings,
+        "addons": {addon.name: _encode_addon(addon) for addon in report.addons},
     }
 
 
-def _addon(addon: ReviewedAddon) -> dict[str, Any]:
-    plan = addon.plan
+def encode_reason(reason: Reason) -> dict[str, str]:
+    """Return the `reason` and `message` fields of a JSON report."""
+    return {"reason": reason.code.value, "message": str(reason)}
+
+
+def _encode_addon(addon: AddonReport) -> dict[str, Any]:
+    plan = addon.plan or Plan(addon.name, "", "")
+    gate = plan.gate
     return {
         "phase": addon.phase,
-        "why": addon.why,
-        "planned": plan is not None,
+        "reason": addon.reason,
+        "message": addon.message,
+        "planned": addon.plan is not None,
         "pending": addon.pending,
-        "gate": plan.gate if plan else "",
-        "gateReason": plan.gate_reason if plan else "",
-        "missingRights": [_missing(right) for right in plan.rights.missing] if plan else [],
-        **({"uninstall": asdict(plan.uninstall)} if plan and plan.uninstall else {}),
+        "gate": gate.name,
+        "gateReason": gate.reason.code.value if gate.reason else "",
+        "gateMessage": str(gate.reason or ""),
+        "missingPermissions": [_encode_permission(permission) for permission in plan.missing_permissions.missing],
+        **({"uninstall": asdict(plan.uninstall)} if plan.uninstall else {}),
         "revision": addon.revision,
-        "digest": plan.digest if plan else addon.outcome.digest,
-        "bundleDigest": plan.bundle_digest if plan else "",
-        "counts": plan.counts() if plan else {},
+        "digest": plan.digest if addon.plan else addon.result.digest,
+        "bundleDigest": plan.bundle_digest,
+        "counts": plan.count_by_action(),
         "warnings": addon.warnings,
-        "gone": [_identity(key) for key in plan.gone] if plan else [],
-        "operation": plan.hooks.operation if plan else "",
-        "hooks": [_item(hook) for hook in plan.hooks.due] if plan else [],
-        "items": [_item(item) for item in plan.items] if plan else [],
+        "missingObjects": [_encode_key(key) for key in plan.missing_objects],
+        "operation": plan.hooks.operation,
+        "hooks": [_encode_item(hook) for hook in plan.hooks.pending],
+        "items": [_encode_item(item) for item in plan.items],
     }
 
 
-def _item(item: PlanItem) -> dict[str, Any]:
-    entry: dict[str, Any] = {
-        "object": {**_identity(item.key), "version": item.version},
+def _encode_item(item: PlanItem) -> dict[str, Any]:
+    ownership = item.ownership
+    fields: dict[str, Any] = {
+        "object": {**_encode_key(item.key), "version": item.version},
         "action": item.action,
         "verdict": item.verdict,
         "digest": item.digest,
+        "layer": item.layer,
+        "reason": str(item.code or ""),
+        "message": item.message,
+        "warnings": item.warnings,
+        "ignoredFields": [
+            {"field": ignored.field, "manager": ignored.manager, **encode_reason(ignored.reason)}
+            for ignored in ownership.ignored_fields
+        ],
+        "inputs": None if item.origin.event else item.input_digests,
     }
-    yields = [{"field": one.field, "manager": one.manager, "reason": one.reason} for one in item.yields]
-    details: dict[str, Any] = {"layer": item.layer, "reason": item.reason, "warnings": item.warnings, "yields": yields}
-    details["inputs"] = item.inputs
     if item.action != "unchanged":
-        details |= {
-            "event": item.event,
-            "source": item.source,
-            "owner": item.owner,
-            "takesOver": [{"field": one.field, "manager": one.manager} for one in item.takes_over],
-            "shares": [{"field": one.field, "manager": one.manager} for one in item.shares],
-            "absorbs": item.absorbs,
-            "removes": item.removes,
-            "repairs": [one.title for one in item.repairs],
-            "immutable": item.immutable,
-            "cascade": item.cascade,
-            "heldBy": item.held_by,
-            "patch": item.patch,
+        fields |= {
+            "event": item.origin.event,
+            "source": item.origin.source,
+            "owner": item.live.owner,
+            "takesOver": [{"field": taken.field, "manager": taken.manager} for taken in ownership.takeovers],
+            "sharedFields": [{"field": shared.field, "manager": shared.manager} for shared in ownership.shared_fields],
+            "migratedManagers": ownership.migrated_managers,
+            "removedFields": ownership.removed_fields,
+            "repairs": [repair.description for repair in ownership.repairs],
+            "immutableFields": item.blockers.immutable_fields,
+            "propagationPolicy": item.propagation_policy,
+            "blockedBy": str(item.blockers.blocked_by or ""),
+            "patch": item.diff.patch,
         }
-    # An empty owner says that the object lives and belongs to no add-on.
-    return entry | {name: value for name, value in details.items() if value or (name == "owner" and value == "")}
+    # An empty owner means that the object exists and belongs to no add-on.
+    return {name: value for name, value in fields.items() if value or (name, value) == ("owner", "")}
 
 
-def _missing(right: MissingRight) -> dict[str, Any]:
+def _encode_permission(permission: MissingPermission) -> dict[str, Any]:
     return {
-        "group": right.group,
-        "resource": right.resource,
-        "namespace": right.namespace,
-        "verbs": right.verbs,
-        "neededFor": [{"action": one.action, "object": _identity(one.key)} for one in right.purposes],
+        "group": permission.group,
+        "resource": permission.resource,
+        "namespace": permission.namespace,
+        "verbs": permission.verbs,
+        "neededFor": [{"action": need.action, "object": _encode_key(need.key)} for need in permission.needed_for],
     }
 
 
-def _identity(key: ObjectKey) -> dict[str, str]:
+def _encode_key(key: ObjectKey) -> dict[str, str]:
     return {"group": key.group, "kind": key.kind, "namespace": key.namespace, "name": key.name}

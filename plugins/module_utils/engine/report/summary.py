@@ -1,285 +1,244 @@
-"""The end of a run: one line per add-on, and the only place where a run is called failed."""
+"""The last step of a run: build the summary table, write the reports, and decide whether the run failed."""
 
 from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Mapping
-from dataclasses import dataclass
-from pathlib import Path
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from typing import Any
 
-from ...addon.helm_hooks import runs_to_an_end
-from ...addon.plan import Action, Plan, count_simulated
-from ...addon.result import Outcome
-from ...addon.reviewed_plan import outline
-from ...common.files import write_private
-from ...common.text import counted, listed, printable, shortened
-from ..run.context import Session
-from .markdown import DEFAULT_SIZE, SMALLEST, markdown_preview
-from .model import Review, ReviewedAddon, bounded
-from .plan_json import plan_document
+from ...addon.helm_hooks import is_job_or_pod
+from ...addon.plan import ObjectReason, Plan, count_simulated
+from ...addon.result import AddonResult
+from ...addon.reviewed_plan import build_plan_outline
+from ...common.reasons import Code, Reason
+from ...common.text import format_count, format_list, format_table, sanitize_line, truncate
+from ..run.context import AddonContext, Run
+from ..run.workspace import REMOVED, Intent
+from .files import ReportFiles, try_write_file, write_reports
+from .model import AddonReport, RunReport, truncate_lines
+from .plan_json import build_plan_json, encode_reason
 
-# Writes what reviewers and programs read of a run's plans: the preview as Markdown, and the plan as JSON.
+COUNT_COLUMNS = ("created", "updated", "adopted", "unchanged", "pruned", "kept")
+FAIL_ON_CHOICES = ("Error", "Blocked", "OutOfSync", "unknown", "changes")
 
-
-@dataclass(frozen=True, slots=True)
-class ReviewFiles:
-    """Paths, empty for none; ``preview_size`` is in bytes, 0 for no limit."""
-
-    preview: str = ""
-    preview_size: int = DEFAULT_SIZE
-    plan: str = ""
-
-    @property
-    def wanted(self) -> bool:
-        return bool(self.preview or self.plan)
-
-
-def write_review(review: Review, files: ReviewFiles) -> list[str]:
-    """Write the files that are wanted; why one could not be written, else nothing."""
-    failures = []
-    if files.plan:
-        content = json.dumps(plan_document(review), separators=(",", ":"))
-        failures.append(failure_to_write(files.plan, content))
-    if files.preview and 0 < files.preview_size < SMALLEST:
-        failures.append(f"{files.preview} is not written: a preview takes {SMALLEST} bytes or more, or 0 for no limit")
-    elif files.preview:
-        failures.append(failure_to_write(files.preview, markdown_preview(review, files.preview_size)))
-    return [failure for failure in failures if failure]
-
-
-def failure_to_write(path: str, content: str) -> str:
-    """Write a file, readable by its owner only; why it could not be written, else empty."""
-    try:
-        write_private(Path(path), content.removesuffix("\n").encode() + b"\n")
-    except OSError as error:
-        return f"{path} can't be written ({error.strerror})"
-    return ""
-
-
-def review_of(
-    session: Session, outcomes: list[Outcome], facts: Mapping[str, dict[str, Any]], plans: Mapping[str, Plan]
-) -> Review:
-    """:param facts: phase and why by name, as in the summary."""
-    info = session.info
-    rendered = {bundle.name: (bundle.revision, bundle.warnings) for bundle in session.directory.bundles()}
-    addons = []
-    for outcome in outcomes:
-        name = outcome.name
-        revision, warnings = rendered.get(name, ("", []))
-        shown = facts[name]
-        addons.append(ReviewedAddon(name, shown["phase"], shown["why"], outcome, plans.get(name), revision, warnings))
-    return Review(
-        commit=info.commit,
-        server=info.server,
-        server_version=info.server_version,
-        check=info.check,
-        comparable=info.comparable,
-        addons=addons,
-        invalid=info.nameless,
-        warnings=info.warnings,
-        context=info.context,
-    )
-
-
-COLUMNS = ("created", "updated", "adopted", "unchanged", "pruned", "kept")
-_PLANNED = {
-    "created": ("create",),
-    "updated": ("update", "replace"),
-    "adopted": ("adopt",),
-    "unchanged": ("unchanged",),
-    "pruned": ("prune",),
+_FAILURE_MESSAGES = {
+    "Error": "{addons} failed",
+    "Blocked": "{addons} blocked",
+    "OutOfSync": "{addons} out of sync",
+    "unknown": "{addons} with objects that could not be checked",
+    "changes": "{addons} with pending changes",
+    "finalize": "cannot write the status or release the lock of {addons}",
 }
-_COLUMN_CHARACTERS = 80
-_UNINSTALL_LINES = 50
-
-FAIL_ON = ("Error", "Blocked", "OutOfSync", "unknown", "changes")
+_MAX_MESSAGE_WIDTH = 80
+_MAX_UNINSTALL_LINES = 50
 
 
 @dataclass(frozen=True, slots=True)
 class Summary:
-    """``addons`` by name: phase, counts, pending, why. ``failure`` is the message of a failed run, empty otherwise.
+    """The result of a run.
 
-    ``plan`` is the outline of the JSON plan, when a preview wrote one.
+    Attributes:
+        addons: The row of each add-on, as in the summary JSON.
+        table: The lines to display: the table and the details below it.
+        error: The failure message, or empty if the run succeeded.
+        plan_outline: The outline of the plan JSON, if a preview requested that file.
     """
 
     addons: dict[str, dict[str, Any]]
     table: list[str]
-    failure: str
-    plan: dict[str, Any] | None = None
+    error: str
+    plan_outline: dict[str, Any] | None = None
 
 
-def summarise(session: Session, fail_on: list[str], summary_file: str, keep_run: bool, files: ReviewFiles) -> Summary:
-    """Read all outcomes, write the files that are wanted, and remove the run directory."""
-    info = session.info
-    names = [*info.order, *(item.name for item in info.invalid if item.name), *info.removed]
-    outcomes = [_outcome(session, name) for name in dict.fromkeys(names)]
-    plans = _plans(session, outcomes, files.wanted)
-    addons = {
-        outcome.name: _facts(outcome, info.check, session.record(outcome.name).phase, plans.get(outcome.name))
-        for outcome in outcomes
-    }
-    failed = [*(_failed(outcome, fail_on) for outcome in outcomes), *(info.nameless if "Error" in fail_on else [])]
-    if summary_file:
-        content = {"run": info.run_id, "commit": info.commit, "check": info.check, "addons": addons}
-        failed.append(failure_to_write(summary_file, json.dumps(content, indent=2)))
-    review = review_of(session, outcomes, addons, plans) if files.wanted else None
-    if review:
-        failed += write_review(review, files)
-    if not keep_run:
-        session.directory.remove()
-    reasons = [printable(reason) for reason in failed if reason]
-    warnings = [f"warning: {text}" for text in info.warnings]
-    lines = [*_table(addons), *_rights(outcomes), *_uninstalls(plans, info.check), *info.nameless, *warnings]
-    return Summary(
+def summarize_run(run: Run, fail_on: list[str], summary_file: str, keep_run: bool, files: ReportFiles) -> Summary:
+    """Summarize all results, write the requested files, and remove the run directory unless `keep_run` is set."""
+    info = run.info
+    rows, addons = {}, []
+    for name in info.select(Intent.SYNC, Intent.REJECT, *REMOVED):
+        rows[name], addon = _summarize_addon(run.get_addon(name), detailed=files.is_requested)
+        addons.append(addon)
+    report = RunReport(
+        commit=info.commit,
+        server=info.server,
+        server_version=info.server_version,
+        check_mode=info.check_mode,
+        digests_comparable=info.comparable,
         addons=addons,
-        table=[*map(printable, lines), *(_digests(outcomes) if info.check and info.comparable else [])],
-        failure=f"{'; '.join(reasons)}. The summary above says why" if reasons else "",
-        plan=outline(plan_document(review)) if review and files.plan and info.check else None,
+        definition_errors=info.unnamed_definition_errors,
+        warnings=info.warnings,
+        context=info.context,
+    )
+    errors = _list_failures(report, fail_on)
+    if summary_file:
+        content = {"run": info.run_id, "commit": info.commit, "check": info.check_mode, "addons": rows}
+        errors += try_write_file(summary_file, json.dumps(content, indent=2))
+    errors += write_reports(report, files)
+    if not keep_run:
+        run.directory.remove()
+    return Summary(
+        addons=rows,
+        table=_format_summary(report, rows),
+        error="; ".join(map(sanitize_line, errors)),
+        plan_outline=build_plan_outline(build_plan_json(report)) if files.plan_path and info.check_mode else None,
     )
 
 
-def _outcome(session: Session, name: str) -> Outcome:
-    """An invalid definition is an Error also in a run without a queue, as one of tests is."""
-    outcome = session.directory.outcome(name)
-    if not outcome.phase and name in session.info.protected:
-        outcome.phase, outcome.error = "Error", session.info.protected[name]
-    return outcome
+def _summarize_addon(addon: AddonContext, *, detailed: bool) -> tuple[dict[str, Any], AddonReport]:
+    """Return the redacted row and report. Plans and bundles are large, so they are loaded only if needed."""
+    result, check_mode = addon.load_result(), addon.info.check_mode
+    if addon.intent is Intent.REJECT and not result.phase:
+        # A test run has no queue step to set the phase.
+        result.set_reason("Error", addon.info.get_rejection(addon.name))
+    needs_plan = detailed or addon.intent is Intent.UNINSTALL or (check_mode and result.pending)
+    plan = addon.directory.load_plan(addon.name) if needs_plan else None
+    row = addon.redact(_build_row(result, plan, addon.resource.phase, check_mode))
+    # Sanitize after redacting, because a truncated or joined secret is no longer recognized.
+    row["message"] = sanitize_line(row["message"])
+    report = AddonReport(addon.name, row["phase"], row["reason"], row["message"], result, plan)
+    if detailed and addon.bundle:
+        report = replace(report, revision=addon.bundle.revision, warnings=addon.redact(addon.bundle.warnings))
+    return row, report
 
 
-def _plans(session: Session, outcomes: list[Outcome], all_of_them: bool) -> dict[str, Plan]:
-    """The plans that are told of, each read once: all for files, else uninstalls and a preview's changes."""
-    told = [outcome.name for outcome in outcomes if all_of_them or (session.info.check and outcome.pending)]
-    plans = {name: session.directory.plan(name) for name in dict.fromkeys([*told, *session.info.uninstalls])}
-    return {name: plan for name, plan in plans.items() if plan}
-
-
-def _facts(outcome: Outcome, check: bool, recorded: str, plan: Plan | None) -> dict[str, Any]:
-    """``recorded`` is the phase of the record, which stands for an add-on that this run decided nothing about."""
-    if check:
-        counts = {column: sum(outcome.planned.get(one, 0) for one in actions) for column, actions in _PLANNED.items()}
-    else:
-        counts = {
-            "created": outcome.count("create"),
-            "updated": outcome.count("update") + outcome.count("replace"),
-            "adopted": outcome.count("adopt"),
-            "unchanged": outcome.planned.get("unchanged", 0),
-            "pruned": len(outcome.pruned),
-        }
-    counts["kept"] = len(outcome.kept)
+def _build_row(result: AddonResult, plan: Plan | None, previous_phase: str, check_mode: bool) -> dict[str, Any]:
+    phase = result.phase or ("-" if result.resource_deleted else previous_phase)
+    planned = Counter(result.planned_counts)
+    counts = planned if check_mode else Counter(applied.action for applied in result.applied)
+    code, message = _explain_result(result, plan, phase, check_mode)
+    details = [*(_list_highlights(result, plan) if check_mode and result.pending else []), *_list_effects(result, plan)]
     return {
-        "phase": outcome.phase or ("-" if outcome.dropped else recorded),
-        **counts,
-        "unknown": outcome.unknown,
-        "pending": outcome.pending,
-        "kept_objects": [f"{item.key}: {item.reason}" for item in outcome.kept],
-        "held_back_objects": [f"{item.key}: {item.reason}" for item in outcome.held_back],
-        "hook_runs": [{**run.facts(), "log": run.log} for run in outcome.hooks],
-        "why": _why(outcome, check, plan),
+        "phase": phase,
+        "created": counts["create"],
+        "updated": counts["update"] + counts["replace"],
+        "adopted": counts["adopt"],
+        "unchanged": planned["unchanged"],
+        "pruned": planned["prune"] if check_mode else len(result.pruned),
+        "kept": len(result.kept),
+        "unknown": result.unknown_count,
+        "pending": result.pending,
+        "kept_objects": _encode_objects(result.kept),
+        "blocked_objects": _encode_objects(result.blocked),
+        "hook_runs": [{**hook.to_status(), "log": hook.log} for hook in result.hooks],
+        "pod_logs": result.pod_logs,
+        "reason": str(code or ""),
+        "message": "; ".join(filter(None, [result.finalize_error, message, *details])),
     }
 
 
-def _why(outcome: Outcome, check: bool, plan: Plan | None) -> str:
-    reasons = [outcome.unrecorded, outcome.error or outcome.message]
-    if outcome.skipped:
-        reasons = [f"skipped: {outcome.skipped}", outcome.unrecorded]
-    elif check and outcome.pending and not any(reasons):
-        reasons = ["to be uninstalled" if plan and plan.uninstall else "changes pending"]
-    if check and outcome.pending:
-        reasons += _warnings_of_preview(outcome, plan)
-    if outcome.hooks and not outcome.error:
-        reasons.append(f"ran {counted(len(outcome.hooks), 'hook')}")
-    if outcome.kept and not outcome.error and not (plan and plan.uninstall):
-        kept = [f"{item.key} ({item.reason})" for item in outcome.kept]
-        reasons.append(f"kept: {listed(kept, 2)}")
-    if outcome.notes:
-        reasons.append(f"let go of: {listed(outcome.notes, 2)}")
-    return printable("; ".join(reason.removeprefix(f"add-on {outcome.name}: ") for reason in reasons if reason))
+def _explain_result(result: AddonResult, plan: Plan | None, phase: str, check_mode: bool) -> tuple[Code | None, str]:
+    if result.skip_reason:
+        return result.skip_reason.code, f"skipped: {result.skip_reason}"
+    if result.code:
+        return result.code, result.message
+    if check_mode and result.pending:
+        code = Code.UNINSTALL_PENDING if plan and plan.uninstall else Code.CHANGES_PENDING
+        return code, result.message or str(Reason(code))
+    return Code.SYNCED if phase == "Synced" else None, result.message
 
 
-def _warnings_of_preview(outcome: Outcome, plan: Plan | None) -> list[str]:
-    """What a reviewer must not miss: what would be deleted, and what the server did not vouch for."""
-    texts = []
+def _encode_objects(entries: Iterable[ObjectReason]) -> list[dict[str, str]]:
+    return [{"object": str(entry.key), **encode_reason(entry.reason)} for entry in entries]
+
+
+def _list_highlights(result: AddonResult, plan: Plan | None) -> list[str]:
+    """List the parts of a preview that a reviewer must not miss: deletions, hooks and unverified objects."""
+    highlights = []
     if plan:
-        deleting: tuple[tuple[Action, str], ...] = (("prune", "deletes"), ("replace", "deletes and makes anew"))
-        for action, words in deleting:
-            names = [str(item.key) for item in plan.with_action(action)]
-            texts += [f"{words} {listed(names, 2)}"] if names else []
-        for event, count in Counter(hook.event for hook in plan.hooks.due).items():
-            texts.append(f"runs {counted(count, f'{event} hook')}")
-        simulated = count_simulated(plan.items)
-        texts += [f"{simulated} simulated"] if simulated else []
-    return [*texts, f"{outcome.unknown} unknown"] if outcome.unknown else texts
+        for action, verb in (("prune", "deletes"), ("replace", "deletes and recreates")):
+            if names := [str(item.key) for item in plan.items if item.action == action]:
+                highlights.append(f"{verb} {format_list(names, 2)}")
+        events = Counter(hook.origin.event for hook in plan.hooks.pending)
+        highlights += [f"runs {format_count(count, f'{event} hook')}" for event, count in events.items()]
+        if simulated := count_simulated(plan.items):
+            highlights.append(f"{simulated} simulated")
+    return [*highlights, f"{result.unknown_count} unknown"] if result.unknown_count else highlights
 
 
-def _table(addons: dict[str, dict[str, Any]]) -> list[str]:
-    """One line per add-on; a reason too long for its column stands whole below the table."""
-    if not addons:
-        return ["no add-ons"]
-    header = ("add-on", "phase", *COLUMNS, "why")
-    rows = [
-        (name, facts["phase"], *(str(facts[column]) for column in COLUMNS), shortened(facts["why"], _COLUMN_CHARACTERS))
-        for name, facts in addons.items()
-    ]
-    widths = [max(len(row[column]) for row in (header, *rows)) for column in range(len(header))]
-    long = [f"{name}: {facts['why']}" for name, facts in addons.items() if len(facts["why"]) > _COLUMN_CHARACTERS]
-    return [*(_line(row, widths) for row in (header, *rows)), *long]
+def _list_effects(result: AddonResult, plan: Plan | None) -> list[str]:
+    effects = []
+    if result.hooks and not result.error:
+        effects.append(f"ran {format_count(len(result.hooks), 'hook')}")
+    if result.kept and not result.error and not (plan and plan.uninstall):
+        effects.append(f"kept: {format_list(_describe_objects(result.kept), 2)}")
+    if result.released:
+        effects.append(f"no longer managed: {format_list(_describe_objects(result.released), 2)}")
+    return effects
 
 
-def _digests(outcomes: list[Outcome]) -> list[str]:
-    """How to bind a sync to this preview, in one line of whatever length: it is there to be copied."""
-    digests = [f"{outcome.name}:{outcome.digest}" for outcome in outcomes if outcome.pending and outcome.digest]
-    return [f"to sync this and nothing else: -e addon_expect_digest={','.join(digests)}"] if digests else []
+def _describe_objects(entries: Iterable[ObjectReason]) -> list[str]:
+    return [f"{entry.key} ({entry.reason})" for entry in entries]
 
 
-def _rights(outcomes: list[Outcome]) -> list[str]:
-    """The rights that add-ons lack, as tables; of who only reads, the line of the add-on says enough."""
-    lines = []
-    for outcome in outcomes:
-        if outcome.rights.is_error:
-            lines.append(f"{outcome.name}: rights that {outcome.rights.user} lacks")
-            # Blanks in front would go.
-            lines += [f"| {line}" for line in outcome.rights.table()]
+def _format_summary(report: RunReport, rows: dict[str, dict[str, Any]]) -> list[str]:
+    lines = _format_rows(rows) if rows else ["no add-ons"]
+    for addon in report.addons:
+        permissions = addon.result.missing_permissions
+        lines += _format_section(f"{addon.name}: pod logs", rows[addon.name]["pod_logs"])
+        if permissions.is_error:
+            title = f"{addon.name}: missing permissions of {permissions.user}"
+            lines += _format_section(title, permissions.format_table())
+        if addon.plan:
+            lines += _format_uninstall(addon.plan, report.check_mode)
+    lines += [*report.definition_errors, *(f"warning: {warning}" for warning in report.warnings)]
+    lines = [sanitize_line(line) for line in lines]
+    results = [addon.result for addon in report.addons]
+    digests = [f"{result.name}:{result.digest}" for result in results if result.pending and result.digest]
+    if digests and report.check_mode and report.digests_comparable:
+        # Users copy this line, so it is never truncated.
+        lines.append(f"To apply exactly this plan: -e addon_expect_digest={','.join(digests)}")
     return lines
 
 
-def _uninstalls(plans: dict[str, Plan], check: bool) -> list[str]:
-    """Of each uninstall what stays and what hangs, since no record will tell; of a rehearsal also what goes."""
-    lines = []
-    for name, plan in plans.items():
-        if plan.uninstall is None:
-            continue
-        goes = [f"goes: {item.key}" for item in plan.with_action("prune") if check]
-        stays = [f"stays: {item.key} ({item.reason})" for item in plan.with_action("keep")]
-        told = [line for part in (goes, stays, plan.uninstall.lines()) for line in bounded(part, _UNINSTALL_LINES)]
-        if check:
-            working = [hook for hook in plan.hooks.due if runs_to_an_end(hook.key)]
-            told += [f"runs: {hook.event} hook {hook.key}, which may itself delete what stays" for hook in working]
-        if told:
-            lines += [f"{name}: {'rehearsal of its ' if check else ''}uninstall", *(f"| {line}" for line in told)]
-    return lines
+def _format_rows(rows: dict[str, dict[str, Any]]) -> list[str]:
+    """Format the table, followed by the full text of each truncated message."""
+    cells, long_messages = [["add-on", "phase", *COUNT_COLUMNS, "message"]], []
+    for name, row in rows.items():
+        counts, message = (str(row[column]) for column in COUNT_COLUMNS), row["message"]
+        cells.append([name, row["phase"], *counts, truncate(message, _MAX_MESSAGE_WIDTH)])
+        if len(message) > _MAX_MESSAGE_WIDTH:
+            long_messages.append(f"{name}: {message}")
+    return [*format_table(cells, right_aligned=range(2, 2 + len(COUNT_COLUMNS))), *long_messages]
 
 
-def _line(row: tuple[str, ...], widths: list[int]) -> str:
-    texts = [
-        cell.rjust(width) if 2 <= column < 2 + len(COLUMNS) else cell.ljust(width)
-        for column, (cell, width) in enumerate(zip(row, widths, strict=True))
+def _format_uninstall(plan: Plan, check_mode: bool) -> list[str]:
+    """List the objects that an uninstall leaves behind, because no Addon resource remains to show them."""
+    if plan.uninstall is None:
+        return []
+    groups = (
+        [f"delete: {item.key}" for item in plan.filter_by_action("prune") if check_mode],
+        [f"keep: {description}" for description in _describe_objects(plan.kept)],
+        plan.uninstall.format_lines(),
+    )
+    lines = [line for group in groups for line in truncate_lines(group, _MAX_UNINSTALL_LINES)]
+    if check_mode:
+        hooks = [hook for hook in plan.hooks.pending if is_job_or_pod(hook.key)]
+        lines += [f"run: {hook.origin.event} hook {hook.key}, which can also delete kept objects" for hook in hooks]
+    return _format_section(f"{plan.name}: uninstall{' preview' if check_mode else ''}", lines)
+
+
+def _format_section(title: str, lines: Sequence[str]) -> list[str]:
+    # `sanitize_line` strips indentation, so a bar marks the lines instead.
+    return [title, *(f"| {line}" for line in lines)] if lines else []
+
+
+def _list_failures(report: RunReport, fail_on: list[str]) -> list[str]:
+    """Return one message per type of failure, such as `2 add-ons failed: c, d`."""
+    failures = {addon.name: _classify_failure(addon.result, fail_on) for addon in report.addons}
+    messages = [
+        f"{template.format(addons=format_count(len(names), 'add-on'))}: {', '.join(names)}"
+        for failure, template in _FAILURE_MESSAGES.items()
+        if (names := [name for name in failures if failures[name] == failure])
     ]
-    return "  ".join(texts).rstrip()
+    return [*messages, *report.definition_errors] if "Error" in fail_on else messages
 
 
-def _failed(outcome: Outcome, fail_on: list[str]) -> str:
-    """Why this add-on fails the play, in a few words; empty when it does not."""
-    if outcome.unrecorded:
-        return f"{outcome.name} could not be recorded"
-    if outcome.skipped:
-        # What it depends on failed, and is named for it.
-        return ""
-    if outcome.phase and outcome.phase in fail_on:
-        return f"{outcome.name} is {outcome.phase}"
-    if "unknown" in fail_on and outcome.unknown:
-        return f"{outcome.name} has {outcome.unknown} objects that could not be checked"
-    if "changes" in fail_on and outcome.pending:
-        return f"{outcome.name} has changes pending"
-    return ""
+def _classify_failure(result: AddonResult, fail_on: list[str]) -> str | None:
+    if result.finalize_error:
+        return "finalize"
+    if result.skip_reason:
+        # The failed dependency is reported instead.
+        return None
+    conditions = {result.phase: bool(result.phase), "unknown": result.unknown_count > 0, "changes": result.pending}
+    return next((name for name, applies in conditions.items() if applies and name in fail_on), None)

@@ -1,7 +1,7 @@
-"""The Secret ``addon-NAME-applied``: what an uninstall needs of the version that runs, when its source is gone.
+"""Save the data that an uninstall needs after the source is gone, in the Secret `addon-NAME-applied`.
 
-It is written ahead of the objects, so that an add-on that was applied by half has it, too. The record says whether
-there are delete hooks in it (``status.deleteHooks``): so it is known whether a lost Secret took a guard with it.
+The Secret is written before the objects, so it also exists for a partially applied add-on. `status.deleteHooks` shows
+whether the Secret contains delete hooks, so that an uninstall cannot silently skip the hooks if the Secret is lost.
 """
 
 from __future__ import annotations
@@ -10,28 +10,31 @@ import json
 from dataclasses import dataclass, field, replace
 
 from ...addon.bundle import Bundle, BundleObject, Footprint, InstalledObject
-from ...addon.helm_hooks import hook_events
+from ...addon.helm_hooks import get_hook_events
 from ...addon.plan import Plan
-from ...addon.resource import Record
+from ...addon.resource import AddonResource
 from ...common.codec import decode, encode
 from ...k8s.api.errors import ApiError
-from ...k8s.manifest.graph import ObjectOrder
-from ...k8s.manifest.objects import Manifest, key_of
-from ...k8s.redact.redactor import Mask
-from .context import Session
+from ...k8s.manifest.fieldpath import FieldRule
+from ...k8s.manifest.graph import ObjectGraph
+from ...k8s.manifest.objects import Manifest, get_object_key
+from ...k8s.redact.redactor import PlaceholderGenerator, Redactor
+from .context import AddonContext
 from .state_secrets import StateSecret
-from .store import write_status
 
 _DELETE_EVENTS = frozenset({"pre-delete", "post-delete"})
-_CONFIDENTIAL_BYTES = 500_000
-"""Half of what a Secret holds."""
+_MAX_CONFIDENTIAL_BYTES = 500_000
+"""Half of the size limit of a Secret."""
 
 
 @dataclass(slots=True)
-class AppliedVersion:
-    """``digest`` is that of its bundle, ``hooks`` are its delete hooks.
+class AppliedRevision:
+    """The revision that a sync last started to apply.
 
-    ``earlier_hooks`` are those of the last version that was synced to the end: until this one is, that may still run.
+    Attributes:
+        digest: The digest of its bundle.
+        hooks: Its delete hooks.
+        earlier_hooks: The delete hooks of the last completely synced revision, which may still be running.
     """
 
     digest: str
@@ -42,102 +45,113 @@ class AppliedVersion:
     earlier_hooks: list[BundleObject] = field(default_factory=list)
     footprint: Footprint = field(default_factory=Footprint)
 
-    def synced_hooks(self, record: Record) -> list[BundleObject]:
-        """The delete hooks of the last version that was synced to the end."""
-        if not record.applied_before:
+    def get_synced_delete_hooks(self, resource: AddonResource) -> list[BundleObject]:
+        """Return the delete hooks of the last completely synced revision."""
+        if not resource.was_applied:
             return []
-        return self.hooks if self.digest == record.status["appliedHash"] else self.earlier_hooks
+        return self.hooks if self.digest == resource.status.applied_hash else self.earlier_hooks
 
-    def due_hooks(self, record: Record) -> list[BundleObject]:
-        """The delete hooks of all that may run; of two with one name the newer."""
-        return list({hook.key: hook for hook in [*self.synced_hooks(record), *self.hooks]}.values())
-
-
-def applied_secret(session: Session, name: str) -> StateSecret:
-    return StateSecret(session.caller, session.info.options.state_namespace, name, "applied", "version")
+    def get_pending_delete_hooks(self, resource: AddonResource) -> list[BundleObject]:
+        """Return the delete hooks of this revision and the last synced revision. Newer hooks take precedence."""
+        return list({hook.key: hook for hook in [*self.get_synced_delete_hooks(resource), *self.hooks]}.values())
 
 
-def read_applied_version(session: Session, name: str) -> AppliedVersion | None:
-    """``None`` when the Secret is missing or damaged. :raises ApiError: the server refuses."""
+def get_applied_revision_secret(addon: AddonContext) -> StateSecret:
+    """Return the Secret that stores the add-on's applied revision."""
+    namespace = addon.info.options.state_namespace
+    return StateSecret(addon.connection.caller_client, namespace, addon.name, "applied", "version")
+
+
+def read_applied_revision(addon: AddonContext) -> AppliedRevision | None:
+    """Return the applied revision, or None if the Secret is missing or corrupt. Other failures raise `ApiError`."""
     try:
-        version: AppliedVersion | None = decode(AppliedVersion, applied_secret(session, name).read())
+        revision: AppliedRevision | None = decode(AppliedRevision, get_applied_revision_secret(addon).read())
     except (KeyError, TypeError, ValueError):
         return None
-    return version
+    return revision
 
 
-def save_applied_version(session: Session, plan: Plan, bundle: Bundle) -> None:
-    """Remember the version that is about to be applied, unless the Secret has it. The lock is held.
+def save_applied_revision(addon: AddonContext, plan: Plan, bundle: Bundle) -> None:
+    """Save the revision that is about to be applied, unless it is already saved. The caller holds the lock.
 
-    :raises ApiError: it can't be saved, so that nothing of it may be applied.
+    Raises:
+        ApiError: The Secret cannot be written, so the revision must not be applied.
     """
-    name, record = plan.name, session.record(plan.name)
-    known = read_applied_version(session, name)
-    hooks = [replace(hook, second=None) for hook in bundle.hooks if hook_events(hook.manifest) & _DELETE_EVENTS]
-    version = AppliedVersion(bundle.digest, bundle.source_kind, bundle.commit, bundle.revision, hooks)
-    version.earlier_hooks = known.synced_hooks(record) if known else []
-    has_hooks = bool(version.due_hooks(record))
-    if known is None or known.digest != bundle.digest:
-        all_hooks = [hook.key for hook in [*bundle.hooks, *bundle.tests]]
-        version.footprint = Footprint(_installed(plan, bundle), all_hooks)
+    resource, previous = addon.resource, read_applied_revision(addon)
+    hooks = [
+        replace(hook, second_render=None) for hook in bundle.hooks if get_hook_events(hook.manifest) & _DELETE_EVENTS
+    ]
+    revision = AppliedRevision(bundle.digest, bundle.source_kind, bundle.commit, bundle.revision, hooks)
+    revision.earlier_hooks = previous.get_synced_delete_hooks(resource) if previous else []
+    has_hooks = bool(revision.get_pending_delete_hooks(resource))
+    if previous is None or previous.digest != bundle.digest:
+        all_hooks = [hook.key for hook in [*bundle.hooks, *bundle.test_hooks]]
+        revision.footprint = Footprint(_list_installed_objects(plan, bundle), all_hooks)
         if has_hooks:
-            sent = {item.key: item.body for item in plan.items}
-            bodies = [sent.get(item.key) or item.manifest for item in [*bundle.objects, *bundle.hooks]]
-            _add_secrets(session.mask(name), version, bodies, known.footprint if known else Footprint())
-        secret = applied_secret(session, name)
+            desired = {item.key: item.request.desired for item in plan.items}
+            manifests = [desired.get(item.key) or item.manifest for item in [*bundle.objects, *bundle.hooks]]
+            _add_confidential_objects(addon, revision, manifests, previous.footprint if previous else Footprint())
+        secret = get_applied_revision_secret(addon)
         try:
-            secret.write(encode(version))
+            secret.write(encode(revision))
         except ApiError as error:
-            error.message = f"what an uninstall needs can't be saved in {secret}: {error.message}"
+            error.message = f"cannot save the applied revision in {secret}: {error.message}"
             raise
-    if record.has_delete_hooks != has_hooks:
-        write_status(session, name, {"deleteHooks": has_hooks})
+    if resource.status.delete_hooks != has_hooks:
+        addon.update_status(replace(resource.status, delete_hooks=has_hooks))
 
 
-def is_unsaved(session: Session, record: Record) -> bool:
-    """Whether a sync has to save the applied version although it has nothing to apply.
+def should_save_applied_revision(addon: AddonContext) -> bool:
+    """Return True if a sync must save the applied revision even though it has nothing to apply.
 
-    That the Secret is still there is only checked once the add-on is marked: it takes a request.
+    To avoid a request in every run, the Secret itself is checked only after an uninstall request.
     """
-    if record.has_delete_hooks is None:
+    if addon.resource.status.delete_hooks is None:
         return True
-    if not record.uninstall_mark or session.info.check:
+    if not addon.resource.uninstall_request or addon.info.check_mode:
         return False
     try:
-        return read_applied_version(session, record.name) is None
+        return read_applied_revision(addon) is None
     except ApiError:
-        # Asked again under the lock, where a failure is this add-on's alone.
+        # The Secret is read again under the lock, where an error fails only this add-on.
         return True
 
 
-def _installed(plan: Plan, bundle: Bundle) -> list[InstalledObject]:
-    edges = ObjectOrder.of(item.manifest for item in bundle.objects).edges
+def _list_installed_objects(plan: Plan, bundle: Bundle) -> list[InstalledObject]:
+    edges = ObjectGraph.from_manifests(item.manifest for item in bundle.objects).edges
     return [
         InstalledObject(item.key, item.version, [edge.key for edge in edges.get(item.key, [])])
         for item in plan.items
-        if item.managed
+        if item.is_managed
     ]
 
 
-def _add_secrets(mask: Mask, version: AppliedVersion, bodies: list[Manifest], before: Footprint) -> None:
-    """Put the objects with secret values into the footprint, as far as there is room, the smallest first.
+def _add_confidential_objects(
+    addon: AddonContext, revision: AppliedRevision, manifests: list[Manifest], previous: Footprint
+) -> None:
+    """Add the objects with secret values to the footprint, smallest first, up to the size limit.
 
-    :param before: of its secrets those stay that stand in a hook which may still run.
+    Objects of the previous footprint are kept if an earlier hook that may still run contains their values.
     """
-    footprint, newer = version.footprint, {hook.key for hook in version.hooks}
-    wanted = list(filter(mask.secrets_of, bodies))
-    if earlier := [hook.manifest for hook in version.earlier_hooks if hook.key not in newer]:
-        wanted += [body for body in before.confidential if body not in wanted and _stands_in(mask, body, earlier)]
-        footprint.unsaved += before.unsaved[:1]
-    room = _CONFIDENTIAL_BYTES
-    for size, body in sorted(((len(json.dumps(body)), body) for body in wanted), key=lambda pair: pair[0]):
-        room -= size
-        if room >= 0:
-            footprint.confidential.append(body)
+    # `addon.redactor` may already redact these values. `_appears_in` needs a redactor that does not.
+    rules = [FieldRule.from_entry(entry) for entry in addon.definition.mask]
+    redactor = Redactor(PlaceholderGenerator(addon.connection.hash_key), rules)
+    footprint, current_hooks = revision.footprint, {hook.key for hook in revision.hooks}
+    secrets = list(filter(redactor.extract_secrets, manifests))
+    if earlier := [hook.manifest for hook in revision.earlier_hooks if hook.key not in current_hooks]:
+        secrets += [
+            old for old in previous.secret_objects if old not in secrets and _appears_in(redactor, old, earlier)
+        ]
+        footprint.unsaved += previous.unsaved[:1]
+    remaining = _MAX_CONFIDENTIAL_BYTES
+    for size, secret in sorted(((len(json.dumps(secret)), secret) for secret in secrets), key=lambda pair: pair[0]):
+        remaining -= size
+        if remaining >= 0:
+            footprint.secret_objects.append(secret)
         else:
-            footprint.unsaved.append(key_of(body))
+            footprint.unsaved.append(get_object_key(secret))
 
 
-def _stands_in(mask: Mask, confidential: Manifest, hooks: list[Manifest]) -> bool:
-    knowing = mask.with_secrets_of([confidential])
-    return any(knowing.object(hook) != mask.object(hook) for hook in hooks)
+def _appears_in(redactor: Redactor, secret: Manifest, hooks: list[Manifest]) -> bool:
+    extended = redactor.with_secrets_from([secret])
+    return any(extended.redact_object(hook) != redactor.redact_object(hook) for hook in hooks)

@@ -1,286 +1,234 @@
-"""One run as its steps see it: the run directory, the two identities towards the cluster, discovery and the hash key.
+"""The state of a run, and the view of it that a step gets for one add-on.
 
-Records and locks are the caller's business, everything an add-on installs the acting account's: the two clients are
-kept apart here and nowhere else. Opened sessions live as long as the process, so that a looped task pays once.
+This module redacts secrets in all output: progress lines, errors, task results, saved results and status writes.
 """
 
 from __future__ import annotations
 
-import json
-import tempfile
-import threading
-import time
 import traceback
-from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cached_property
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from ...addon.resource import Record
-from ...addon.reviewed_plan import Expectation
-from ...common.codec import decode, encode
-from ...common.errors import AddonError, ClusterError, RunDirectoryError
-from ...common.timeouts import Timeouts
-from ...k8s.api.auth import AccessOptions, Credential, kubeconfig_of, resolve, secrets_of
-from ...k8s.api.client import Client
-from ...k8s.api.discovery import DEFINITIONS, Discovery, OpenApi, discover, path_of
-from ...k8s.api.snapshot import Snapshot, take
-from ...k8s.api.transport import WritePermit
+from ...addon.bundle import Bundle
+from ...addon.definition import AddonDefinition
+from ...addon.plan import Plan
+from ...addon.resource import AddonResource
+from ...addon.result import AddonResult
+from ...addon.status import AddonStatus
+from ...common.errors import AddonError, PlanError, RunDirectoryError
+from ...k8s.api.cluster import Cluster
+from ...k8s.api.discovery import Discovery
 from ...k8s.manifest.fieldpath import FieldRule
-from ...k8s.manifest.objects import GroupKind, Manifest, ObjectKey
-from ...k8s.redact.redactor import Mask, Placeholders
-from ...tools.helm.cli import Connection
-from .workspace import RunDirectory, RunInfo
-
-_SOON = 60.0
-"""Seconds: a login that ends before may end during the render."""
-
-_GIVEN_UP = "given_up.json"
-"""Is there once the API server did not answer for as long as it is waited for."""
+from ...k8s.redact.output import OutputRedactor
+from ...k8s.redact.redactor import PlaceholderGenerator, Redactor
+from .connection import Connection
+from .store import AddonStore
+from .workspace import Intent, RunDirectory
 
 T = TypeVar("T")
-R = TypeVar("R")
+ProgressCallback = Callable[[str], None]
 
-Progress = Callable[[str], None]
+_PACKAGE_ROOT = f"{Path(__file__).parents[2]}/"
+
+# Every other field of a status, result or task result is redacted.
+_UNREDACTED_FIELDS = frozenset({
+    # Values that programs compare.
+    "action", "applied", "appliedHash", "approval", "approved", "cluster", "commit", "digest", "event", "gate",
+    "gate_reason", "installKey", "lastSynced", "lastTransitionTime", "mutatorsHash", "operation", "outcome", "path",
+    "phase", "post_event", "pre_event", "reason", "renderKey", "replanned", "run", "source", "sourceKey", "started",
+    "status", "time", "type", "uninstall", "verdict",
+    # Names of objects, revisions and users.
+    "deleted", "missing_permissions", "name", "object", "objects", "revision", "startedBy", "user",
+    # Diffs and their messages are redacted when the plan is built.
+    "diff",
+})  # fmt: skip
 
 
-class Session:
-    """The state of one run in this process. ``timeouts`` may be replaced until the first client is used.
+class Run:
+    """The objects that all add-ons of a run share in this process. Only the steps in `engine/sync` and reports use it.
 
-    :raises RunDirectoryError: when the folder is not that of a run on this host.
+    Raises:
+        RunDirectoryError: `path` is not the directory of a run on this host.
     """
 
     def __init__(self, path: str) -> None:
         self.directory = RunDirectory.open(path)
-        self.info: RunInfo = self.directory.info
-        self.timeouts: Timeouts = self.info.options.timeouts
-        self.mutex = threading.Lock()
-        self.permit = WritePermit()
-        self.too_slow: set[str] = set()
+        self.info = self.directory.info
+        self.connection = Connection(self.directory, self.info)
+        self.store = AddonStore(self.connection, self.directory, self.info)
+        self.timed_out_repositories: set[str] = set()
 
     @cached_property
-    def _secrets(self) -> dict[str, Any]:
-        value = self.directory.read_json("credential.json")
-        if not isinstance(value, dict):
-            raise RunDirectoryError("has no credentials", subject=str(self.directory.path), hint="start a new run")
-        return value
-
-    @cached_property
-    def key(self) -> bytes:
-        """The key of all digests of this run."""
-        return bytes.fromhex(self._secrets["key"])
-
-    @cached_property
-    def placeholders(self) -> Placeholders:
-        return Placeholders(self.key)
-
-    def mask(self, name: str) -> Mask:
-        """What hides an add-on's secrets, those that the definition names included."""
-        rules = [FieldRule.of(entry) for entry in self.directory.definition(name).definition.mask]
-        return Mask(self.placeholders, rules)
-
-    @cached_property
-    def caller(self) -> Client:
-        return self._client("")
-
-    @cached_property
-    def acting(self) -> Client:
-        account = self.info.options.impersonate
-        return self._client(account) if account else self.caller
-
-    @cached_property
-    def discovery(self) -> Discovery:
-        value = self.directory.read_json("discovery.json")
-        if not isinstance(value, dict):
-            raise RunDirectoryError("has no discovery", subject=str(self.directory.path), hint="start a new run")
-        return Discovery.from_json(value)
-
-    def rediscover(self) -> Discovery:
-        """Ask the server again, after CustomResourceDefinitions or APIServices changed."""
-        found = discover(self.acting)
-        self.directory.write_json("discovery.json", found.to_json())
-        self.__dict__["discovery"] = found
-        self.__dict__.pop("definitions", None)
-        self.__dict__.pop("openapi", None)
-        return found
-
-    @cached_property
-    def openapi(self) -> OpenApi:
-        """The schemas that the server publishes, as the acting account sees them."""
-        return OpenApi(self.acting)
-
-    @cached_property
-    def definitions(self) -> dict[str, str]:
-        """``uid/generation`` of every CustomResourceDefinition by name; empty when they may not be listed."""
-        try:
-            items, _version = self.acting.list_all(DEFINITIONS, metadata_only=True)
-        except ClusterError:
-            return {}
-        metadata = [item["metadata"] for item in items]
-        return {one["name"]: f"{one['uid']}/{one.get('generation', 0)}" for one in metadata}
-
-    @cached_property
-    def records(self) -> dict[str, Record]:
-        return self.directory.records()
-
-    @cached_property
-    def expectation(self) -> Expectation | None:
-        """What was reviewed, ``None`` when the run is not bound to a review."""
-        return self.directory.expectation()
-
-    def keep_record(self, record: Record) -> None:
-        """Remember a record as it was read or written last."""
-        self.records[record.name] = record
-        self.directory.save_record(record)
-
-    def record(self, name: str) -> Record:
-        return self.records.get(name) or Record(name)
-
-    def rests(self, name: str) -> bool:
-        """Whether an add-on is suspended in git or paused in the cluster."""
-        return self.directory.definition(name).definition.suspend or self.record(name).paused
-
-    def live(self, key: ObjectKey, version: str) -> Manifest | None:
-        """An object as it is now, in this version if that is served; ``None`` when it, or its kind, is not there."""
-        resource = self.discovery.nearest(key.group, version, key.kind)
-        return self.acting.find(path_of(resource, key.namespace, key.name)) if resource else None
-
-    def snapshot(self, kinds: set[GroupKind]) -> Snapshot:
-        """The run's shared metadata of all labelled objects, with these kinds in it; read once per kind and run."""
-        stored = self.directory.read_json("snapshot.json")
-        snapshot = Snapshot.from_json(stored) if stored else None
-        known = (snapshot.complete | snapshot.unlisted().keys()) if snapshot else set()
-        missing = kinds - known
-        if snapshot is None or missing:
-            more = self.fresh_snapshot(missing)
-            if snapshot:
-                snapshot.objects.update(more.objects)
-                snapshot.complete |= more.complete
-                snapshot.incomplete.update(more.incomplete)
-            else:
-                snapshot = more
-            self.directory.write_json("snapshot.json", snapshot.to_json())
-        return snapshot
-
-    def each(
-        self, function: Callable[[T], R], values: Iterable[T], far: Callable[[int, int], None] | None = None
-    ) -> list[R]:
-        """What ``function`` makes of each value, in their order, worked on by as many threads as the run may use.
-
-        :param far: gets how many are done, and of how many, every ``timeouts.progress`` seconds.
-        """
-        with ThreadPoolExecutor(self.info.options.workers) as pool:
-            futures = [pool.submit(function, value) for value in values]
-            try:
-                while far:
-                    ended, left = wait(futures, self.timeouts.progress, FIRST_EXCEPTION)
-                    if not left or any(future.exception() for future in ended):
-                        break
-                    far(len(ended), len(futures))
-                return [future.result() for future in futures]
-            except BaseException:
-                pool.shutdown(cancel_futures=True)
-                raise
-
-    def fresh_snapshot(self, kinds: set[GroupKind]) -> Snapshot:
-        """The same read now, and not shared."""
-        return take(self.acting, self.discovery, sorted(kinds), workers=self.info.options.workers)
-
-    def _client(self, account: str) -> Client:
-        credential = Credential.from_json(self._secrets["credential"])
-        return Client(
-            credential,
-            impersonate=account,
-            workers=self.info.options.workers,
-            files=self.directory.folder("credential"),
-            on_unauthorized=self._renewed,
-            timeouts=self.timeouts,
-            # It did when the run began: a server that is away now restarts, and is waited for, but not by every step.
-            answered=self.directory.read_json(_GIVEN_UP) is None,
-            on_given_up=lambda: self.directory.write_json(_GIVEN_UP, True),
-            reads_only=self.info.reads_only,
-            permit=self.permit,
+    def cluster(self) -> Cluster:
+        """The cluster, accessed as the target identity."""
+        stored = self.directory.read_json("discovery.json")
+        if not isinstance(stored, dict):
+            raise RunDirectoryError("discovery is missing", subject=str(self.directory.path), hint="start a new run")
+        return Cluster(
+            self.connection.target_client,
+            Discovery.from_json(stored),
+            self.connection.timeouts,
+            lambda discovery: self.directory.write_json("discovery.json", discovery.to_json()),
         )
+
+    def get_addon(self, name: str, on_progress: ProgressCallback = lambda _: None) -> AddonContext:
+        """Return an add-on's context. Use `open_addon` for a step that sends requests."""
+        return AddonContext(self, name, on_progress)
 
     @contextmanager
-    def connection(self) -> Iterator[Connection]:
-        """The cluster for a program, as the acting account; the file with the login is there only meanwhile."""
-        credential = Credential.from_json(self._secrets["credential"])
-        if credential.expires is not None and credential.expires < time.time() + _SOON:
-            credential = self._renewed(credential)
-        # Its mode is 0600 from the start.
-        with tempfile.NamedTemporaryFile("w", dir=self.directory.folder("credential"), suffix=".json") as file:
-            json.dump(kubeconfig_of(credential), file)
-            file.flush()
-            yield Connection(Path(file.name), self.info.options.impersonate, secrets_of(credential))
+    def open_addon(self, name: str, on_progress: ProgressCallback = lambda _: None) -> Iterator[AddonContext]:
+        """Run one step for an add-on. The values of every Secret that the step sends or reads are redacted.
 
-    def _renewed(self, refused: Credential) -> Credential:
-        """The login that replaces one; of both identities and of all later steps, the first to need it gets it."""
-        with self.mutex:
-            known = Credential.from_json(self._secrets["credential"])
-            if known != refused:
-                return known
-            credential = resolve(decode(AccessOptions, self._secrets["access"]))
-            self._secrets["credential"] = credential.to_json()
-            self.directory.write_json("credential.json", self._secrets)
-            return credential
+        Raises:
+            AddonError: Any exception of the step, redacted.
+        """
+        addon = self.get_addon(name, on_progress)
+        self.connection.on_body = lambda body: addon.redactor.observe(body)  # noqa: PLW0108  (created on first use)
+        try:
+            yield addon
+        except Exception as exception:
+            raise addon.redact_error(exception) from None
+        finally:
+            self.connection.on_body = lambda _: None
 
 
-_sessions: dict[str, Session] = {}
+class AddonContext:
+    """One add-on in a run: its definition, Addon resource, bundle, plan, result and redactor."""
+
+    def __init__(self, run: Run, name: str, on_progress: ProgressCallback) -> None:
+        self.name = name
+        self.info = run.info
+        self.directory = run.directory
+        self.connection = run.connection
+        self.store = run.store
+        self.timed_out_repositories = run.timed_out_repositories
+        self._run = run
+        self._on_progress = on_progress
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster, accessed as the target identity."""
+        return self._run.cluster
+
+    @property
+    def intent(self) -> Intent | None:
+        """The treatment of the add-on in this run, or None if the add-on is not part of the run."""
+        return self.info.intents.get(self.name)
+
+    @cached_property
+    def definition(self) -> AddonDefinition:
+        """The definition. Accessing it for a rejected or orphaned add-on raises `RunDirectoryError`."""
+        return self.directory.load_definition(self.name).definition
+
+    @property
+    def resource(self) -> AddonResource:
+        """The Addon resource as last read or written."""
+        return self.store.get(self.name)
+
+    @property
+    def is_suspended(self) -> bool:
+        """True if the add-on is suspended by its definition or paused by the annotation."""
+        return self.definition.suspend or self.resource.paused
+
+    @cached_property
+    def bundle(self) -> Bundle | None:
+        """The rendered objects, or None if the add-on has not been rendered."""
+        return self.directory.load_bundle(self.name)
+
+    @cached_property
+    def redactor(self) -> OutputRedactor:
+        """The redactor, which starts with the secret values of the bundle."""
+        has_definition = self.intent in (Intent.SYNC, Intent.EXCLUDE, Intent.UNINSTALL)
+        rules = [FieldRule.from_entry(entry) for entry in self.definition.mask] if has_definition else []
+        redactor = Redactor(PlaceholderGenerator(self.connection.hash_key), rules)
+        return OutputRedactor(redactor, lambda: self.bundle.list_manifests() if self.bundle else [])
+
+    def save_bundle(self, bundle: Bundle) -> None:
+        """Store a new render."""
+        self.directory.save_bundle(bundle)
+        self.bundle = bundle
+        self.redactor.learn(bundle.list_manifests())
+
+    def require_plan(self) -> Plan:
+        """Return the stored plan, or raise `PlanError` if `addon_diff` has not run."""
+        plan = self.directory.load_plan(self.name)
+        if plan is None:
+            raise PlanError("no plan exists", addon=self.name, hint="call addon_diff first")
+        self.redactor.learn(item.request.desired for item in plan.items)
+        return plan
+
+    def require_unblocked_plan(self) -> tuple[Plan, Bundle]:
+        """Return the stored plan and its bundle, or raise `PlanError` if either is missing or a gate stops the plan."""
+        plan = self.require_plan()
+        if plan.gate.reason:
+            raise PlanError(plan.gate.reason, addon=self.name)
+        if self.bundle is None:
+            raise PlanError("the add-on has not been rendered", addon=self.name, hint="call addon_render first")
+        return plan, self.bundle
+
+    def load_result(self) -> AddonResult:
+        """Return a copy of the add-on's result so far."""
+        return self.directory.load_result(self.name)
+
+    @contextmanager
+    def edit_result(self) -> Iterator[AddonResult]:
+        """Provide the result for changes, then redact and save it. Do not nest calls."""
+        result = self.load_result()
+        yield result
+        self.directory.save_result(self.redact(result))
+
+    @contextmanager
+    def capture_failure(self) -> Iterator[None]:
+        """Save any exception as the add-on's result, and raise it as an `AddonError` that names the add-on."""
+        try:
+            yield
+        except Exception as exception:
+            error = self.redact_error(exception).with_context(addon=self.name)
+            if error.field:
+                error.with_context(file=self.directory.load_definition(self.name).file)
+            with self.edit_result() as result:
+                result.set_reason("Error", error)
+            raise error from None
+
+    def update_status(self, status: AddonStatus) -> None:
+        """Redact the status and write the fields that differ from `resource.status`. The caller holds the lock."""
+        self.store.update_status(self.name, AddonStatus.from_json(self.redact(status.to_json())))
+
+    def report_progress(self, message: str) -> None:
+        """Display a redacted progress line that starts with the add-on's name."""
+        self._on_progress(f"{self.name}: {self.redact(message)}")
+
+    def redact(self, value: T) -> T:
+        """Redact all strings in a JSON value or dataclass, except for identifiers."""
+        return self.redactor.redact(value, keep=_UNREDACTED_FIELDS)
+
+    def redact_error(self, exception: Exception) -> AddonError:
+        """Return an exception as a redacted `AddonError`. Call this before `str`, which truncates and joins lines."""
+        error = as_addon_error(exception)
+        error.message, error.hint = self.redact([error.message, error.hint])
+        return error
 
 
-def open_session(path: str) -> Session:
-    """The session of this process for a run; a loop's items share it, with its connections."""
-    if path not in _sessions:
-        _sessions[path] = Session(path)
-    return _sessions[path]
+_open_runs: dict[str, Run] = {}
 
 
-def save_credential(directory: RunDirectory, credential: Credential, access: AccessOptions, key: bytes) -> None:
-    directory.write_json(
-        "credential.json", {"credential": credential.to_json(), "access": encode(access), "key": key.hex()}
+def open_run(path: str) -> Run:
+    """Return the run for a directory. The items of a looped task share the run and its HTTP connections."""
+    if path not in _open_runs:
+        _open_runs[path] = Run(path)
+    return _open_runs[path]
+
+
+def as_addon_error(exception: Exception) -> AddonError:
+    """Replace an unexpected exception by its type and location, because its message could contain a secret."""
+    if isinstance(exception, AddonError):
+        return exception
+    frames = [f"{frame.f_code.co_filename}:{line}" for frame, line in traceback.walk_tb(exception.__traceback__)]
+    location = next((frame for frame in reversed(frames) if frame.startswith(_PACKAGE_ROOT)), "an unknown location")
+    return AddonError(
+        f"unexpected {type(exception).__name__} in {location.removeprefix(_PACKAGE_ROOT)}",
+        hint="report this as a bug in rendimiento.addons",
     )
-
-
-# A step's failure is its add-on's outcome: the summary reads nothing else, so every step writes it down.
-
-
-_CODE = f"{Path(__file__).parents[2]}/"
-
-
-@contextmanager
-def failure_kept(session: Session, name: str) -> Iterator[None]:
-    """Work on one add-on; an error gets the add-on's name and goes on to the caller.
-
-    :raises AddonError: also for an exception that nobody expected, without its text: it may quote a secret.
-    """
-    try:
-        yield
-    except AddonError as error:
-        _keep(session, name, error)
-        raise
-    except Exception as error:
-        unexpected = AddonError(
-            f"failed unexpectedly ({type(error).__name__} in {_place(error)})",
-            hint="report it as a fault of rendimiento.addons",
-        )
-        _keep(session, name, unexpected)
-        raise unexpected from error
-
-
-def _keep(session: Session, name: str, error: AddonError) -> None:
-    error.about(addon=name)
-    if error.field:
-        error.about(file=session.directory.definition(name).file)
-    outcome = session.directory.outcome(name)
-    outcome.phase, outcome.error = "Error", str(error)
-    session.directory.save_outcome(outcome)
-
-
-def _place(error: Exception) -> str:
-    """The innermost line of the collection's own code, such as ``model/x.py:12``."""
-    frames = [f"{frame.f_code.co_filename}:{line}" for frame, line in traceback.walk_tb(error.__traceback__)]
-    own = [place.removeprefix(_CODE) for place in frames if place.startswith(_CODE)]
-    return own[-1] if own else "an unknown place"

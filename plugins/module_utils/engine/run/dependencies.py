@@ -1,96 +1,56 @@
-"""Between add-ons: what an add-on depends on, directly or not, and what that brings or did in this run."""
+"""Queries about the `dependsOn` relation between the add-ons of a run."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
-from typing import TypeVar
+from collections.abc import Collection
 
 from ...addon.bundle import Bundle
-from ...addon.plan import Plan
-from ...common.errors import PlanError
-from .context import Session
+from ...common.dag import find_reachable
+from ...common.reasons import Code, Reason
+from .context import AddonContext
+from .workspace import Intent
 
 
-def dependencies(session: Session, name: str) -> list[str]:
-    """All add-ons that this one needs, its own dependencies first; those without a valid definition included."""
-    info = session.info
-    valid = {*info.order, *info.others}
-    found: list[str] = []
-    queue = [name]
-    while queue:
-        current = queue.pop(0)
-        if current not in valid:
-            continue
-        for other in session.directory.definition(current).definition.depends_on:
-            if other not in found:
-                found.append(other)
-                queue.append(other)
-    return found
+def list_dependencies(addon: AddonContext) -> list[str]:
+    """List the direct and indirect dependencies, nearest first. Add-ons with invalid definitions are included."""
+    defined = {name for name, intent in addon.info.intents.items() if intent in (Intent.SYNC, Intent.EXCLUDE)}
+    return list(find_reachable([addon.name], lambda name: _get_depends_on(addon, name) if name in defined else ()))[1:]
 
 
-def dependents(session: Session, name: str) -> list[str]:
-    """The add-ons with a record that name this one in ``dependsOn``: by their file if this run syncs it."""
+def list_dependents(addon: AddonContext) -> list[str]:
+    """List the add-ons that have an Addon resource and depend directly on this one."""
 
-    def needs(other: str) -> Collection[str]:
-        if other in session.info.order:
-            return session.directory.definition(other).definition.depends_on
-        return session.record(other).spec.get("dependsOn") or ()
+    def get_depends_on(name: str) -> Collection[str]:
+        if addon.info.intents.get(name) is Intent.SYNC:
+            return _get_depends_on(addon, name)
+        return addon.store.get(name).spec.get("dependsOn") or ()
 
-    needing = (other for other in sorted(session.records) if name in needs(other))
-    return [other for other in needing if not session.directory.outcome(other).dropped]
-
-
-def bundles_of_dependencies(session: Session, name: str) -> Iterator[Bundle]:
-    for other in dependencies(session, name):
-        bundle = session.directory.bundle(other)
-        if bundle:
-            yield bundle
+    dependents = (name for name in sorted(addon.store.resources) if addon.name in get_depends_on(name))
+    return [name for name in dependents if not addon.directory.load_result(name).resource_deleted]
 
 
-def changed_dependency(session: Session, name: str) -> str:
-    """The first dependency that this run changed, empty when there is none."""
-    return next((other for other in dependencies(session, name) if session.directory.outcome(other).changed), "")
+def load_dependency_bundles(addon: AddonContext) -> list[Bundle]:
+    """Load the bundles of all dependencies that were rendered."""
+    return list(filter(None, map(addon.directory.load_bundle, list_dependencies(addon))))
 
 
-def failed_dependency(session: Session, name: str) -> str:
-    """Why this add-on must be skipped: a dependency that ended as Error in this run, or was skipped itself."""
-    broken = session.info.protected
-    for other in session.directory.definition(name).definition.depends_on:
-        if other in broken:
-            return f"depends on {other}, whose definition is invalid"
-        outcome = session.directory.outcome(other)
-        if outcome.phase == "Error":
-            return f"depends on {other}, which failed"
-        if outcome.skipped:
-            return f"depends on {other}, which was skipped: {outcome.skipped}"
-    return ""
+def has_changed_dependency(addon: AddonContext) -> bool:
+    """Return True if this run has changed a dependency."""
+    return any(addon.directory.load_result(name).changed for name in list_dependencies(addon))
 
 
-# What ``addon_diff`` left for the steps that carry a plan out: none goes on without it, or past a gate.
+def find_failed_dependency(addon: AddonContext) -> Reason | None:
+    """Return the reason to skip the add-on, if a direct dependency failed or was skipped in this run."""
+    for name in addon.definition.depends_on:
+        if addon.info.intents.get(name) is Intent.REJECT:
+            return Reason(Code.DEPENDENCY_INVALID, addon=name)
+        result = addon.directory.load_result(name)
+        if result.phase == "Error":
+            return Reason(Code.DEPENDENCY_FAILED, addon=name)
+        if result.skip_reason:
+            return Reason(Code.DEPENDENCY_SKIPPED, addon=name, detail=result.skip_reason)
+    return None
 
 
-T = TypeVar("T")
-
-
-def stored_plan(session: Session, name: str) -> Plan:
-    """:raises PlanError: when ``addon_diff`` was not called before."""
-    return _required(session.directory.plan(name), name)
-
-
-def plan_past_gates(session: Session, name: str) -> Plan:
-    """:raises PlanError: when ``addon_diff`` was not called before, or a gate holds the plan back."""
-    plan = stored_plan(session, name)
-    if plan.gate:
-        raise PlanError(plan.gate_reason, addon=name)
-    return plan
-
-
-def planned_bundle(session: Session, name: str) -> Bundle:
-    """:raises PlanError: when nothing was rendered for a plan."""
-    return _required(session.directory.bundle(name), name)
-
-
-def _required(stored: T | None, name: str) -> T:
-    if stored is None:
-        raise PlanError("was not planned", addon=name, hint="call addon_diff first")
-    return stored
+def _get_depends_on(addon: AddonContext, name: str) -> Collection[str]:
+    return addon.directory.load_definition(name).definition.depends_on

@@ -1,74 +1,81 @@
-"""What a run tells of itself in the history of a record: what it applied, from which commit, for whom, how it ended."""
+"""Build this run's entry in the history of an Addon resource."""
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 
-from ...addon.operation import STARTED, Entry, concluded, with_entry
-from ...addon.result import Outcome
-from ...common.codec import timestamp
-from ...common.text import printable, shortened
-from ...k8s.api.discovery import user_of
-from .context import Session
+from ...addon.operation import OUTCOME_STARTED, HistoryEntry, add_history_entry, mark_interrupted
+from ...addon.plan import Plan
+from ...addon.result import AddonResult
+from ...common.codec import now_timestamp
+from ...common.text import sanitize_line, truncate
+from ...k8s.api.discovery import get_current_user
+from .context import AddonContext
 
-_CALLER = "caller.json"
-_CHARACTERS = 300
-
-
-def learn_caller(session: Session) -> None:
-    """Ask the API server who the caller is, once in a run that converges something."""
-    if session.directory.read_json(_CALLER) is None:
-        session.directory.write_json(_CALLER, user_of(session.caller))
+_CALLER_FILE = "caller.json"
+_MAX_TEXT_LENGTH = 300
 
 
-def history_ahead(session: Session, name: str) -> list[Entry]:
-    """The history before the first change."""
-    return with_entry(session.record(name).history, _entry(session, name) | {"outcome": STARTED})
+def cache_caller_identity(addon: AddonContext) -> None:
+    """Ask the API server for the caller's user name, once per run."""
+    if addon.directory.read_json(_CALLER_FILE) is None:
+        addon.directory.write_json(_CALLER_FILE, get_current_user(addon.connection.caller_client))
 
 
-def history_after(session: Session, outcome: Outcome, *, news: bool) -> list[Entry]:
-    """The history at the end; without an entry when the run only waited, or found all as the record says.
+def build_history_at_start(addon: AddonContext, plan: Plan) -> list[HistoryEntry]:
+    """Return the history to write before the first change."""
+    return add_history_entry(list(addon.resource.status.history), _build_entry(addon, plan, OUTCOME_STARTED))
 
-    :param news: whether the record gets another phase, message or applied digest.
+
+def build_history_at_end(
+    addon: AddonContext, plan: Plan | None, result: AddonResult, *, status_changed: bool
+) -> list[HistoryEntry]:
+    """Return the history for the final status. A run that changed nothing and has nothing new to report adds no entry.
+
+    `status_changed` is True if the phase, the message or the applied digest changes.
     """
-    history = session.record(outcome.name).history
+    history = list(addon.resource.status.history)
     last = history[0] if history else {}
-    entry = _entry(session, outcome.name) | {"outcome": outcome.phase}
-    if outcome.phase == "Synced":
-        # What an earlier run applied is ready at last, or the source moved and no object with it.
-        tells = (last.get("outcome"), last.get("digest")) != ("Synced", entry["digest"]) and (news or bool(last))
+    entry = _build_entry(addon, plan, result.phase)
+    if result.phase == "Synced":
+        # Objects that an earlier run applied are ready now, or the source changed without changing an object.
+        is_new = (last.get("outcome"), last.get("digest")) != ("Synced", entry["digest"])
+        is_notable = is_new and (status_changed or bool(last))
     else:
-        tells = outcome.phase == "Error" and news
-    if not (tells or outcome.changed or last.get("run") == entry["run"]):
-        return concluded(history)
-    message = shortened(outcome.message.removeprefix(f"add-on {outcome.name}: "), _CHARACTERS)
-    return with_entry(history, entry | _changes(outcome) | ({"message": message} if message else {}))
+        is_notable = result.phase == "Error" and status_changed
+    if not (is_notable or result.changed or last.get("run") == entry["run"]):
+        return mark_interrupted(history)
+    message = {"message": truncate(result.message, _MAX_TEXT_LENGTH)} if result.message else {}
+    return add_history_entry(history, entry | _count_changes(result) | message)
 
 
-def history_after_uninstall(session: Session, name: str) -> list[Entry]:
-    """The history for the tombstone, and so for the record of a later installation."""
-    record = session.record(name)
-    if record.history and record.history[0].get("outcome") == "Uninstalled":
-        return record.history
-    entry = _entry(session, name) | {"outcome": "Uninstalled"} | _changes(session.directory.outcome(name))
-    return with_entry(record.history, entry)
+def build_history_after_uninstall(addon: AddonContext, plan: Plan, result: AddonResult) -> Sequence[HistoryEntry]:
+    """Return the history for the tombstone, from which a later install continues."""
+    history = addon.resource.status.history
+    if history and history[0].get("outcome") == "Uninstalled":
+        return history
+    return add_history_entry(list(history), _build_entry(addon, plan, "Uninstalled") | _count_changes(result))
 
 
-def _changes(outcome: Outcome) -> Entry:
-    changes = Counter([*(one.action for one in outcome.applied), *("prune" for _ in outcome.pruned)])
-    changes.update("hook" for run in outcome.hooks if run.outcome == "Succeeded")
+def _count_changes(result: AddonResult) -> HistoryEntry:
+    changes = Counter([*(applied.action for applied in result.applied), *("prune" for _ in result.pruned)])
+    changes.update("hook" for run in result.hooks if run.outcome == "Succeeded")
     return {"changes": dict(changes)} if changes else {}
 
 
-def _entry(session: Session, name: str) -> Entry:
-    info, bundle, plan = session.info, session.directory.bundle(name), session.directory.plan(name)
+def _build_entry(addon: AddonContext, plan: Plan | None, outcome: str) -> HistoryEntry:
+    info, bundle = addon.info, addon.bundle
     entry = {
-        "time": timestamp(),
+        "time": now_timestamp(),
+        "outcome": outcome,
         "revision": bundle.revision if bundle else "",
         "commit": info.commit,
         "digest": bundle.digest if bundle else "",
         "run": info.run_id,
-        "user": session.directory.read_json(_CALLER) or "",
-        "startedBy": shortened(printable(info.options.started_by or f"{info.user}@{info.host}"), _CHARACTERS),
+        "user": addon.directory.read_json(_CALLER_FILE) or "",
+        "startedBy": truncate(sanitize_line(info.options.started_by or f"{info.user}@{info.host}"), _MAX_TEXT_LENGTH),
     }
-    return entry | {"approved": plan.approval.digest} if plan and plan.approval and not plan.gate else entry
+    if plan and plan.gate.approval and not plan.gate.name:
+        entry["approved"] = plan.gate.approval.digest
+    return entry

@@ -1,4 +1,4 @@
-"""The lock of one add-on in one run: ``begin`` takes it, every later step checks and renews it, ``release`` ends it."""
+"""The per-add-on lock. The first step acquires it, every later step renews it, and the last step releases it."""
 
 from __future__ import annotations
 
@@ -7,57 +7,66 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 
 from ...common.errors import AddonError, LockError
-from ...common.liveness import is_gone
-from ...k8s.api.lease import LeaseLock, Renewal
-from .context import Progress, Session
+from ...common.process_liveness import has_process_exited
+from ...k8s.api.lease import LeaseLock, LeaseRenewer
+from .context import AddonContext
 
 
-def lock_of(session: Session, name: str) -> LeaseLock:
-    return LeaseLock(
-        session.caller,
-        session.info.options.state_namespace,
-        f"addon-{name}",
-        f"{session.info.user}@{session.info.host} run {session.info.run_id}",
-        math.ceil(session.timeouts.lock_duration),
-        process=session.info.process,
-        is_gone=is_gone,
-    )
-
-
-def take_lock(session: Session, name: str, progress: Progress) -> None:
-    """:raises LockError: when another run holds it for longer than ``Timeouts.lock_wait``."""
-    lock, wait = lock_of(session, name), session.timeouts.lock_wait
+def acquire_lock(addon: AddonContext) -> None:
+    """Acquire the lock, or raise `LockError` if another run holds it for longer than `Timeouts.lock_wait`."""
+    lock, timeouts = _build_lock(addon), addon.connection.timeouts
     try:
         try:
             lock.acquire()
         except LockError:
-            progress(f"{name}: waiting for the lock that another run holds, at most {wait:.0f} s")
-            lock.acquire(wait=wait, poll=session.timeouts.lock_poll)
+            addon.report_progress(f"waiting up to {timeouts.lock_wait:.0f}s for another run to release the lock")
+            lock.acquire(timeout=timeouts.lock_wait, poll_interval=timeouts.lock_poll)
     except AddonError as error:
-        raise error.about(addon=name) from error
-    outcome = session.directory.outcome(name)
-    outcome.locked = True
-    session.directory.save_outcome(outcome)
+        raise error.with_context(addon=addon.name) from None
+    with addon.edit_result() as result:
+        result.locked = True
 
 
 @contextmanager
-def held(session: Session, name: str) -> Iterator[Renewal]:
-    """Work under the add-on's lock: checked first, renewed by a thread while the work lasts.
-
-    :raises LockError: when this run does not hold it (any more).
-    """
-    if not session.directory.outcome(name).locked:
-        raise LockError("its lock was not taken", addon=name, hint="call addon_status with state=begin first")
-    lock = lock_of(session, name)
+def hold_lock(addon: AddonContext) -> Iterator[LeaseRenewer]:
+    """Verify the lock and renew it in the background. Raise `LockError` if this run does not hold it."""
+    if not addon.load_result().locked:
+        raise LockError("the lock is not held", addon=addon.name, hint="call addon_status with state=begin first")
+    lock, guard = _build_lock(addon), addon.connection.write_guard
     try:
-        with session.directory.in_use():
+        with addon.directory.mark_in_use():
             lock.renew()
-            with Renewal(lock) as renewal, session.permit.bound_to(renewal.lost, renewal.check):
-                yield renewal
+            with LeaseRenewer(lock) as renewer, guard.bind_to_lock(renewer.lost, renewer.raise_if_lost):
+                yield renewer
     except AddonError as error:
-        raise error.about(addon=name) from error
+        raise error.with_context(addon=addon.name) from None
 
 
-def held_if_taken(session: Session, name: str) -> AbstractContextManager[Renewal | None]:
-    """As ``held``, for a step that changes nothing and that also works before the run has the lock."""
-    return held(session, name) if session.directory.outcome(name).locked else nullcontext()
+def hold_lock_if_acquired(addon: AddonContext) -> AbstractContextManager[LeaseRenewer | None]:
+    """Call `hold_lock` if the run has the lock. Use this for read-only steps, which also run unlocked."""
+    return hold_lock(addon) if addon.load_result().locked else nullcontext()
+
+
+def release_lock(addon: AddonContext) -> None:
+    """Release the lock if this run holds it. A failure is saved in `AddonResult.finalize_error` and not raised."""
+    if not addon.load_result().locked:
+        return
+    with addon.edit_result() as result:
+        result.locked = False
+        try:
+            _build_lock(addon).release()
+        except AddonError as error:
+            result.set_finalize_error(error)
+
+
+def _build_lock(addon: AddonContext) -> LeaseLock:
+    info = addon.info
+    return LeaseLock(
+        addon.connection.caller_client,
+        info.options.state_namespace,
+        f"addon-{addon.name}",
+        f"{info.user}@{info.host} run {info.run_id}",
+        math.ceil(addon.connection.timeouts.lock_duration),
+        process_identity=info.process_identity,
+        is_process_dead=has_process_exited,
+    )

@@ -1,4 +1,7 @@
-"""Secrets of the state namespace in which something of one add-on is remembered, as compressed JSON."""
+"""Store add-on state as compressed JSON in Secrets of the state namespace.
+
+A tombstone is such a Secret. It preserves the status of a deleted Addon resource in case the definition is restored.
+"""
 
 from __future__ import annotations
 
@@ -9,16 +12,23 @@ import zlib
 from dataclasses import dataclass
 from typing import Any
 
-from ...addon.resource import Record
+from ...addon.resource import AddonResource
+from ...addon.status import AddonStatus
 from ...common.errors import DocumentError
 from ...common.names import STATE_LABEL, STATE_SECRET_TYPE
 from ...k8s.api.client import Client
 from ...k8s.api.errors import ApiError
 
+# Sync requests are not saved, because the counter of a new Addon resource starts at 0.
+_TOMBSTONE_FIELDS = frozenset({
+    "adopted", "appliedHash", "cluster", "deleteHooks", "history", "hookRuns", "installKey", "mutatorsHash", "objects",
+    "operation", "renderKey", "revision", "sourceKey", "uninstall",
+})  # fmt: skip
+
 
 @dataclass(frozen=True, slots=True)
 class StateSecret:
-    """The Secret ``addon-<addon>-<purpose>``, with its content in ``field``. All methods may raise ``ApiError``."""
+    """The Secret `addon-ADDON-PURPOSE`, with its content in the key `field`. All methods may raise `ApiError`."""
 
     client: Client
     namespace: str
@@ -30,6 +40,7 @@ class StateSecret:
         return f"Secret {self.namespace}/{self._name}"
 
     def write(self, content: dict[str, Any]) -> None:
+        """Create or replace the Secret."""
         packed = base64.b64encode(gzip.compress(json.dumps(content).encode(), mtime=0)).decode()
         manifest = {
             "apiVersion": "v1",
@@ -41,7 +52,7 @@ class StateSecret:
         self.client.apply(self._path, manifest, force=True)
 
     def read(self) -> dict[str, Any] | None:
-        """``None`` when there is no such Secret. :raises ValueError: it is not what ``write`` wrote."""
+        """Return the content, or None if the Secret does not exist. Raise `ValueError` if it is corrupt."""
         try:
             data = self.client.get(self._path).body.get("data") or {}
         except ApiError as error:
@@ -51,9 +62,10 @@ class StateSecret:
         try:
             return dict(json.loads(gzip.decompress(base64.b64decode(data[self.field]))))
         except (KeyError, TypeError, OSError, EOFError, zlib.error) as error:
-            raise ValueError("no compressed JSON") from error
+            raise ValueError("expected compressed JSON") from error
 
     def delete(self) -> None:
+        """Delete the Secret if it exists."""
         try:
             self.client.delete(self._path)
         except ApiError as error:
@@ -69,53 +81,33 @@ class StateSecret:
         return f"/api/v1/namespaces/{self.namespace}/secrets/{self._name}"
 
 
-# Tombstones: what is kept of a record that is dropped, so that a definition that returns resumes where it stopped.
+def write_tombstone(client: Client, namespace: str, resource: AddonResource) -> None:
+    """Create or replace the add-on's tombstone."""
+    saved = {name: value for name, value in resource.status.to_json().items() if name in _TOMBSTONE_FIELDS}
+    _tombstone(client, namespace, resource.name).write(saved)
 
 
-# What a returning add-on needs: its inventory and what was applied. Phase and message belong to the past.
-# So do sync requests: the counter of a new record begins at 0.
-_KEPT = (
-    "cluster",
-    "objects",
-    "appliedHash",
-    "renderKey",
-    "adopted",
-    "installKey",
-    "history",
-    "hookRuns",
-    "operation",
-    "sourceKey",
-    "world",
-    "revision",
-    "deleteHooks",
-    "uninstall",
-)
+def read_tombstone(client: Client, namespace: str, resource: AddonResource) -> AddonStatus | None:
+    """Return the resource's status with the saved fields restored, or None if there is no tombstone.
 
-
-def bury(client: Client, namespace: str, record: Record) -> None:
-    """Write the tombstone of a record, over an older one."""
-    kept = {field: record.status[field] for field in _KEPT if field in record.status}
-    _tombstone(client, namespace, record.name).write(kept)
-
-
-def read_tombstone(client: Client, namespace: str, name: str) -> dict[str, Any] | None:
-    """The kept part of the status, ``None`` when there is no tombstone.
-
-    :raises DocumentError: when it is not what ``bury`` wrote.
+    Raises:
+        DocumentError: The tombstone is corrupt.
     """
-    tombstone = _tombstone(client, namespace, name)
+    tombstone = _tombstone(client, namespace, resource.name)
     try:
-        return tombstone.read()
+        saved = tombstone.read()
     except ValueError as error:
         raise DocumentError(
-            "this tombstone can't be read",
-            addon=name,
+            "cannot parse the tombstone",
+            addon=resource.name,
             subject=str(tombstone),
-            hint="delete it to start without it: what it remembered is then an adoption",
+            hint='delete the Secret, then adopt the existing objects with "adopt: true"',
         ) from error
+    return None if saved is None else AddonStatus.from_json(resource.status.to_json() | saved)
 
 
-def clear_tombstone(client: Client, namespace: str, name: str) -> None:
+def delete_tombstone(client: Client, namespace: str, name: str) -> None:
+    """Delete the add-on's tombstone if it exists."""
     _tombstone(client, namespace, name).delete()
 
 

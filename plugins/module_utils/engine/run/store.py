@@ -1,149 +1,156 @@
-"""Reading and writing Addon records, always as the caller; status writes are guarded by resourceVersion."""
+"""Read and write Addon resources, always with the caller's own permissions."""
 
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import cached_property
 from typing import Any
 
-from ...addon.resource import Record
-from ...common.codec import encode
+from ...addon.resource import AddonResource
+from ...addon.status import AddonStatus
 from ...common.errors import BootstrapError, ClusterError
-from ...common.names import FIELD_MANAGER, RECORD_CRD, RECORD_GROUP, RECORD_PLURAL, RECORD_VERSION
-from ...k8s.api.client import MERGE_PATCH, Client
+from ...common.names import ADDON_CRD_NAME, ADDON_GROUP, ADDON_PLURAL, ADDON_VERSION, FIELD_MANAGER
+from ...k8s.api.client import MERGE_PATCH, Client, Response, build_delete_options, retry_on_conflict
 from ...k8s.api.errors import ApiError
 from ...k8s.manifest.objects import Manifest
-from .context import Session
-from .history import history_ahead
+from .connection import Connection
+from .workspace import RunDirectory, RunInfo
 
-COLLECTION = f"/apis/{RECORD_GROUP}/{RECORD_VERSION}/{RECORD_PLURAL}"
-BOOTSTRAP_HINT = "run ansible-playbook rendimiento.addons.bootstrap once with an administrator's kubeconfig"
-LARGEST_STATUS_BYTES = 900_000
-"""A record must stay well below the 1.5 MiB that etcd takes, of which a dry run tells nothing (observed)."""
-FACTS_BYTES = 220
-"""What an inventory entry grows by once its object is applied: uid, versions and two hashes."""
+ADDONS_API_PATH = f"/apis/{ADDON_GROUP}/{ADDON_VERSION}/{ADDON_PLURAL}"
+BOOTSTRAP_HINT = "run the rendimiento.addons.bootstrap playbook with an administrator's kubeconfig"
+
+MAX_STATUS_BYTES = 900_000
+"""The status must stay well below etcd's limit of 1.5 MiB, which a dry run does not check."""
 
 
-def list_records(client: Client) -> dict[str, Record] | None:
-    """All records by name; ``None`` when the cluster does not know the kind."""
-    try:
-        items, _version = client.list_all(COLLECTION)
-    except ApiError as error:
-        if error.kind_not_served:
+class AddonStore:
+    """The Addon resources of a run. The last seen version of each one is cached in the run directory."""
+
+    def __init__(self, connection: Connection, directory: RunDirectory, info: RunInfo) -> None:
+        self._connection = connection
+        self._directory = directory
+        self._info = info
+
+    @cached_property
+    def resources(self) -> dict[str, AddonResource]:
+        """All cached Addon resources by name."""
+        return self._directory.load_addon_resources()
+
+    def get(self, name: str) -> AddonResource:
+        """Return a cached Addon resource, or an empty one."""
+        return self.resources.get(name) or AddonResource(name)
+
+    def refresh(self, name: str) -> AddonResource | None:
+        """Read an Addon resource from the API server. Return None if it does not exist."""
+        if not self._info.addon_crd_installed:
             return None
-        raise
-    return {record.name: record for record in map(Record.from_manifest, items)}
-
-
-def bootstrap_error(what: str) -> BootstrapError:
-    return BootstrapError(f"the cluster has no {what}", hint=BOOTSTRAP_HINT)
-
-
-def apply_record(client: Client, manifest: Manifest) -> Record:
-    """Create or update the part of a record that git owns; the counter and people's annotations stay theirs."""
-    path = f"{COLLECTION}/{manifest['metadata']['name']}"
-    record = Record.from_manifest(client.apply(path, manifest, force=True).body)
-    if "skipHooks" in record.spec and "skipHooks" not in manifest["spec"]:
-        # Set by hand to get one uninstall through. Left there, it would take the guards from the next one.
-        return Record.from_manifest(client.patch(path, {"spec": {"skipHooks": None}}, content_type=MERGE_PATCH).body)
-    return record
-
-
-def read_record(session: Session, name: str) -> Record | None:
-    """The record as it is now, kept in the run directory; ``None`` when it does not exist."""
-    if not session.info.record_kind_served:
-        return None
-    try:
-        record = Record.from_manifest(session.caller.get(f"{COLLECTION}/{name}").body)
-    except ApiError as error:
-        if error.not_found:
-            return None
-        if error.kind_not_served:
-            raise bootstrap_error(f"kind {RECORD_CRD}") from error
-        raise
-    session.keep_record(record)
-    return record
-
-
-def annotate_record(client: Client, name: str, annotations: dict[str, str | None]) -> Record:
-    """Set annotations as people do, so that no sync takes them away; one set to ``None`` goes."""
-    body = {"metadata": {"annotations": annotations}}
-    return Record.from_manifest(client.patch(f"{COLLECTION}/{name}", body, content_type=MERGE_PATCH).body)
-
-
-def write_status(session: Session, name: str, changes: dict[str, Any]) -> Record:
-    """Merge ``changes`` into a record's status; a field set to ``None`` goes.
-
-    The add-on's lock is held, so nobody else writes its status: when the record moved (an annotation, a spec), the
-    same changes go onto the new version. With the first of them the record says which cluster it is about.
-    :raises ClusterError: when it is gone, or would become too large.
-    """
-    if session.info.cluster and not session.record(name).cluster:
-        changes = {"cluster": session.info.cluster, **changes}
-    _check_size(name, len(json.dumps(changes)))
-    for attempt in range(5):
-        record = session.record(name)
-        body = {
-            "metadata": {"resourceVersion": record.resource_version},
-            "status": {field: _replacing(record.status.get(field), value) for field, value in changes.items()},
-        }
         try:
-            response = session.caller.patch(
-                f"{COLLECTION}/{name}/status",
-                body=body,
-                query={"fieldManager": FIELD_MANAGER},
-                content_type=MERGE_PATCH,
+            return self._cache(AddonResource.from_manifest(self._client.get(f"{ADDONS_API_PATH}/{name}").body))
+        except ApiError as error:
+            if error.is_not_found:
+                return None
+            if error.is_kind_not_served:
+                raise build_bootstrap_error(f"CRD {ADDON_CRD_NAME}") from error
+            raise
+
+    def annotate(self, name: str, annotations: Mapping[str, str | None]) -> None:
+        """Set annotations as `annotate_addon_resource` does."""
+        self._cache(annotate_addon_resource(self._client, name, annotations))
+
+    def update_status(self, name: str, status: AddonStatus) -> None:
+        """Write the fields that differ from the cached status. Steps call `AddonContext.update_status` instead.
+
+        The caller holds the add-on's lock, so a conflict means that only the spec or the metadata changed.
+
+        Raises:
+            ClusterError: The resource no longer exists, or the status is too large.
+        """
+        old = self.get(name).status
+        if status == old:
+            return
+        patch = _build_merge_patch(
+            old.to_json(), replace(status, cluster=status.cluster or self._info.cluster_id).to_json()
+        )
+        check_status_size(name, len(json.dumps(patch)))
+
+        def send() -> Response:
+            body = {"metadata": {"resourceVersion": self.get(name).resource_version}, "status": patch}
+            path, query = f"{ADDONS_API_PATH}/{name}/status", {"fieldManager": FIELD_MANAGER}
+            return self._client.patch(path, body, query=query, content_type=MERGE_PATCH)
+
+        try:
+            self._cache(AddonResource.from_manifest(retry_on_conflict(send, refresh=lambda: self.refresh(name)).body))
+        except ApiError as error:
+            raise error.with_context(addon=name) from None
+
+    def delete(self, name: str) -> None:
+        """Delete an Addon resource, unless it changed since it was cached."""
+        resource = self.get(name)
+        try:
+            self._client.delete(
+                f"{ADDONS_API_PATH}/{name}", build_delete_options(resource.uid, resource.resource_version)
             )
         except ApiError as error:
-            if error.status == 409 and attempt < 4 and read_record(session, name):
-                continue
-            raise error.about(addon=name) from error
-        record = Record.from_manifest(response.body)
-        session.keep_record(record)
-        return record
-    raise AssertionError("unreachable")
+            if not error.is_not_found:
+                raise
+
+    @property
+    def _client(self) -> Client:
+        return self._connection.caller_client
+
+    def _cache(self, resource: AddonResource) -> AddonResource:
+        self.resources[resource.name] = resource
+        self._directory.save_addon_resource(resource)
+        return resource
 
 
-def _check_size(name: str, size: int) -> None:
-    if size > LARGEST_STATUS_BYTES:
+def list_addon_resources(client: Client) -> dict[str, AddonResource] | None:
+    """Return all Addon resources by name, or None if the CRD is not installed."""
+    try:
+        items, _version = client.list_all(ADDONS_API_PATH)
+    except ApiError as error:
+        if error.is_kind_not_served:
+            return None
+        raise
+    return {resource.name: resource for resource in map(AddonResource.from_manifest, items)}
+
+
+def apply_addon_resource(client: Client, manifest: Manifest) -> AddonResource:
+    """Apply the part of an Addon resource that comes from git. `syncRequest` and user annotations are preserved."""
+    path = f"{ADDONS_API_PATH}/{manifest['metadata']['name']}"
+    live = client.apply(path, manifest, force=True).body
+    if "skipHooks" in live.get("spec", {}) and "skipHooks" not in manifest["spec"]:
+        # A user set `skipHooks` for one uninstall. If the field stayed, the next uninstall would skip its hooks too.
+        live = client.patch(path, {"spec": {"skipHooks": None}}, content_type=MERGE_PATCH).body
+    return AddonResource.from_manifest(live)
+
+
+def annotate_addon_resource(client: Client, name: str, annotations: Mapping[str, str | None]) -> AddonResource:
+    """Set annotations as `kubectl annotate` does, so that a sync does not remove them. None removes an annotation."""
+    patch = {"metadata": {"annotations": dict(annotations)}}
+    return AddonResource.from_manifest(client.patch(f"{ADDONS_API_PATH}/{name}", patch, content_type=MERGE_PATCH).body)
+
+
+def build_bootstrap_error(missing: str) -> BootstrapError:
+    """Build the error for a missing object, such as `CRD addons.rendimiento.ai`."""
+    return BootstrapError(f"{missing} is not installed", hint=BOOTSTRAP_HINT)
+
+
+def check_status_size(name: str, size: int) -> None:
+    """Raise `ClusterError` if a status of `size` bytes is too large to store."""
+    if size > MAX_STATUS_BYTES:
         raise ClusterError(
-            f"its status would be {size // 1000} kB, more than a record can hold",
+            f"the status would be {size // 1000} kB, which is too large for an Addon resource",
             addon=name,
-            hint="split the add-on into smaller ones",
+            hint="split the add-on into smaller add-ons",
         )
 
 
-def _replacing(old: Any, new: Any) -> Any:
-    """The merge patch that makes ``old`` equal ``new``: what left a mapping has to be named as null."""
+def _build_merge_patch(old: Any, new: Any) -> Any:
+    """Return the JSON merge patch (RFC 7386) that turns `old` into `new`."""
     if not (isinstance(old, dict) and isinstance(new, dict)):
         return new
-    gone = {field: None for field in old if field not in new}
-    return {**gone, **{field: _replacing(old.get(field), value) for field, value in new.items()}}
-
-
-def write_ahead(session: Session, name: str) -> None:
-    """Put old and new together into the inventory, before the first change of this add-on in this run.
-
-    With it goes what else must outlive a kill: the operation, the run's entry in the history, and its approval.
-    """
-    outcome = session.directory.outcome(name)
-    bundle = session.directory.bundle(name)
-    plan = session.directory.plan(name)
-    if outcome.inventory_ahead or bundle is None or plan is None:
-        return
-    record = session.record(name)
-    managed = [(item.key, item.version) for item in plan.items if item.managed]
-    inventory = record.inventory.ahead(managed, {item.key for item in plan.with_action("create", "replace")})
-    for item in plan.with_action("keep"):
-        if item.key not in inventory:
-            inventory.remember(item.key, item.version, item.kept_as, item.uid)
-    ahead = inventory.to_status()
-    unknown = sum(1 for entry in inventory.entries.values() if entry.facts is None)
-    _check_size(name, len(json.dumps(ahead)) + unknown * FACTS_BYTES)
-    status = {"objects": ahead, "history": history_ahead(session, name), "approval": encode(plan.approval)}
-    if plan.hooks.operation and (bundle.hooks or bundle.install_key or record.operation):
-        # Half of an adoption looks like half of an installation.
-        status["operation"] = encode(record.operation_for(plan.hooks.operation, bundle))
-    if changes := {field: value for field, value in status.items() if record.status.get(field) != value}:
-        write_status(session, name, changes)
-    outcome.inventory_ahead = True
-    session.directory.save_outcome(outcome)
+    changed = {key: _build_merge_patch(old.get(key), value) for key, value in new.items() if old.get(key) != value}
+    return dict.fromkeys(old.keys() - new.keys()) | changed

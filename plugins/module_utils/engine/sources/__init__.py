@@ -1,1 +1,1 @@
-"""Fetch the source of an add-on."""
+"""Fetch the source of an add-on. To add a source type, see `base.py`."""

@@ -1,4 +1,17 @@
-"""What a source kind is: it recognises its definitions, says what goes into a render, and renders."""
+"""The interfaces between sources, which fetch files, and renderers, which turn files into objects.
+
+Each file in this package fetches from one kind of location: `git.py`, `git_chart.py` and `helm_repository.py`. Each
+format has a `Renderer` in `engine/render`: `helm.py`, `kustomize.py` and `plain.py`.
+
+To add a source type:
+
+1. Add its fields to the schema, and a dataclass next to `GitSource` in `addon/definition.py`.
+2. Add a file to this package that fetches it.
+3. For a new location of charts, such as an OCI registry, return a `Chart` from `resolve_chart` in `render/helm.py`.
+   For a new format, implement `Renderer` in `engine/render` and add it to `RENDERERS` in `render/pipeline.py`.
+
+The pipeline then takes care of patches, caching and normalization.
+"""
 
 from __future__ import annotations
 
@@ -10,110 +23,128 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Protocol
 
-from ...addon.definition import Definition
-from ...common.cache import CacheFolder
+from ...addon.definition import AddonDefinition
+from ...common.cache import CacheDirectory
 from ...common.codec import canonical_json
-from ...common.executable import Program
+from ...common.executable import Executable
 from ...k8s.manifest.objects import SourceObject
 from ...tools.git.repository import Checkout
-from ...tools.helm.analysis import Asked, ClusterFacts
-from ...tools.helm.cli import Connection
+from ...tools.helm.analysis import Capabilities, CapabilityUsage
+from ...tools.helm.cli import ClusterConnection
 
 
 @dataclass(frozen=True, slots=True)
-class Tools:
-    """What renders need besides their source. ``helm`` and ``kustomize`` find the program when they are called.
+class RenderTools:
+    """The binaries, directories and callbacks that a run provides to sources and renderers.
 
-    :param allow: what a kustomization may do beyond reading files: ``remote``, ``helm``, ``plugins``.
-    :param work: a private folder of this run, for temporary files.
-    :param too_slow: chart repositories that did not answer in time: one add-on of a run waits for them, not all.
-    :param progress: shows one line; called before what may take more than a few seconds.
-    :param connect: the cluster for a program, as the acting account.
+    Attributes:
+        allowed_kustomize_features: A subset of `remote`, `helm` and `plugins`.
+        work_dir: A private directory for temporary files.
+        timed_out_repositories: The chart repositories that timed out in this run. Other add-ons do not retry them.
+        on_progress: Displays a message. Call it before a slow operation.
+        connect: Opens a cluster connection for a chart that calls `lookup`.
     """
 
-    cache: CacheFolder
-    helm: Callable[[], Program]
-    kustomize: Callable[[], Program]
-    allow: frozenset[str]
-    work: Path
-    too_slow: set[str]
-    progress: Callable[[str], None]
-    connect: Callable[[], AbstractContextManager[Connection]]
+    cache: CacheDirectory
+    find_helm: Callable[[], Executable]
+    find_kustomize: Callable[[], Executable]
+    allowed_kustomize_features: frozenset[str]
+    work_dir: Path
+    timed_out_repositories: set[str]
+    on_progress: Callable[[str], None]
+    connect: Callable[[], AbstractContextManager[ClusterConnection]]
 
 
 @dataclass(frozen=True, slots=True)
-class SourceRequest:
-    """What a source may use: the definition, the gitops repository at the run's commit, the cluster it renders for.
+class RenderRequest:
+    """The input of a renderer.
 
-    ``source`` is the checkout that ``git.path`` is in: the same one, unless the definition names another repository or
-    revision. Values files are always in ``checkout``. ``served`` is the API list of the cluster as it is now, without
-    what is still to come.
+    Attributes:
+        gitops_checkout: The commit that contains the definition, its values files and its patch files.
+        source_checkout: The commit that contains `git.path`. `git.repo` or `git.revision` can select another commit.
+        capabilities: The cluster as it will be after the add-on's dependencies are installed.
+        served_api_versions: The API versions that the cluster serves now.
     """
 
-    definition: Definition
-    checkout: Checkout
-    source: Checkout
-    cluster: ClusterFacts
-    tools: Tools
-    served: frozenset[str] = frozenset()
+    definition: AddonDefinition
+    gitops_checkout: Checkout
+    source_checkout: Checkout
+    capabilities: Capabilities
+    tools: RenderTools
+    served_api_versions: frozenset[str] = frozenset()
 
 
 @dataclass(slots=True)
-class Rendered:
-    """Documents as the source has them, and what of the cluster they depend on.
+class RenderResult:
+    """The rendered documents, before normalization.
 
-    ``second`` holds the documents of a second render of the same input, all of them, when any of them differs.
-    ``connected`` tells that the cluster's objects are input, too: such a render is made in every run. ``incomplete``
-    says why it had to be made without them all the same, empty when it had not.
+    Attributes:
+        second_render: All documents of a second render with the same inputs, or empty if both renders are equal.
+        uses_lookup: True if the result depends on live objects, so that it cannot be cached.
+        incomplete_reason: The reason why a chart that calls `lookup` was rendered offline, if it was.
     """
 
     documents: list[SourceObject] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
-    asked: Asked = field(default_factory=Asked)
-    second: list[SourceObject] = field(default_factory=list)
-    connected: bool = False
-    incomplete: str = ""
-
-
-def another_second() -> None:
-    """Wait until the clock shows another second than now: what is taken from it then differs."""
-    now = time.time()
-    time.sleep(math.floor(now) + 1.01 - now)
-
-
-def second_of(documents: list[SourceObject], again: list[SourceObject]) -> list[SourceObject]:
-    """``Rendered.second`` for a render and its repetition."""
-    one, other = ([canonical_json(document.manifest) for document in each] for each in (documents, again))
-    return again if one != other else []
+    capability_usage: CapabilityUsage = field(default_factory=CapabilityUsage)
+    second_render: list[SourceObject] = field(default_factory=list)
+    uses_lookup: bool = False
+    incomplete_reason: str = ""
 
 
 @dataclass(frozen=True, slots=True)
-class Preparation:
-    """A render that is ready to be made.
+class PreparedRender:
+    """A render whose inputs are known, so that it can be looked up in the cache before it runs.
 
-    :param inputs: plain JSON; all that goes in, but for the facts of the cluster that the render turns out to ask for.
-        Equal inputs and equal answers mean an equal render.
-    :param revision: what people call it: a chart's name and version, or a commit.
-    :param keep: whether that is so: false for a render that reads more than can be named.
-    :param render: makes it; :raises AddonError: one clear line when the source can't be rendered.
+    Attributes:
+        inputs: JSON data that, together with the cluster capabilities, determines the result.
+        revision: The chart name and version, or the short commit ID.
+        render: Runs the render. It raises `AddonError` on failure.
+        cacheable: False if the result also depends on data outside `inputs`, such as a remote base.
     """
 
     inputs: dict[str, Any]
     revision: str
-    render: Callable[[], Rendered]
-    keep: bool = True
+    render: Callable[[], RenderResult]
+    cacheable: bool = True
 
 
-class Source(Protocol):
-    """One source kind."""
+@dataclass(frozen=True, slots=True)
+class Chart:
+    """A Helm chart from any location.
+
+    Attributes:
+        cache_key: JSON data that changes whenever the chart changes.
+        revision: The chart name and version, or the short commit ID.
+        write_to: Writes the chart and its dependencies to an empty directory, and returns the path of the chart.
+    """
+
+    cache_key: Any
+    revision: str
+    write_to: Callable[[Path], Path]
+
+
+class Renderer(Protocol):
+    """A renderer for one source format."""
 
     kind: str
 
-    def accepts(self, request: SourceRequest) -> bool:
-        """Whether this source kind is the one that renders the definition."""
+    def can_render(self, request: RenderRequest) -> bool:
+        """Return True if the source has this renderer's format."""
 
-    def prepare(self, request: SourceRequest) -> Preparation:
-        """Find out what goes in, without rendering. Cheap when nothing changed: no program of a source is started.
+    def prepare(self, request: RenderRequest) -> PreparedRender:
+        """Validate the source and collect its inputs. With a warm cache, this must not run helm or kustomize."""
 
-        :raises AddonError: one clear line when there is no such source.
-        """
+
+def sleep_until_next_second() -> None:
+    """Sleep until the next second starts, so that timestamps differ between two renders."""
+    now = time.time()
+    time.sleep(math.floor(now) + 1.01 - now)
+
+
+def get_second_render_if_different(
+    documents: list[SourceObject], second_render: list[SourceObject]
+) -> list[SourceObject]:
+    """Return `second_render`, or an empty list if it equals `documents`."""
+    first, second = ([canonical_json(item.manifest) for item in render] for render in (documents, second_render))
+    return second_render if first != second else []

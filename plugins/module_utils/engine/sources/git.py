@@ -1,152 +1,129 @@
-"""Folders and files of a commit as sources: what is in them, and what no source can be made of."""
+"""Fetch the commit of a git source, and read its directories and files."""
 
 from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Callable
-from functools import partial
 
-from ...addon.definition import Definition, GitSource
-from ...common.cache import CacheFolder
+from ...addon.definition import AddonDefinition, GitSource
 from ...common.errors import RenderError, RepositoryError, RevisionError
-from ...common.executable import Program
-from ...tools.git.remote import fetch
-from ...tools.git.repository import SUBMODULE, SYMBOLIC_LINK, Checkout, TreeEntry
-from ..run.context import Session
-from .base import Tools
+from ...tools.git.remote import fetch_revision
+from ...tools.git.repository import SUBMODULE_MODE, SYMLINK_MODE, Checkout, TreeEntry
+from ..run.workspace import RunDirectory, RunInfo
+from .base import RenderTools
 
+_FETCH_RESULTS_FILE = "repositories.json"
 _LFS_HEADER = "version https://git-lfs.github.com/spec/"
-_SOPS_CODE = re.compile(rb"""\b(?:sops_)?mac["']?\s*[:=]\s*["']?ENC\[AES256_GCM,""")
-"""The code by which SOPS tells that nothing was changed: in YAML, JSON, settings, and in what it takes for binary."""
+# SOPS adds a message authentication code to every format: YAML, JSON, dotenv, INI and binary.
+_SOPS_MAC = re.compile(rb"""\b(?:sops_)?mac["']?\s*[:=]\s*["']?ENC\[AES256_GCM,""")
 
 
-def folder_entries(checkout: Checkout, path: str) -> list[TreeEntry]:
-    """Every file below a folder, sorted by path.
+def resolve_source_checkout(
+    directory: RunDirectory, info: RunInfo, definition: AddonDefinition, gitops_checkout: Checkout, tools: RenderTools
+) -> Checkout:
+    """Return the commit that contains `git.path`.
 
-    :raises RepositoryError: there is no such folder in the commit.
-    :raises RenderError: a submodule is in it.
+    Raises:
+        RepositoryError: The repository cannot be read, or the revision does not exist.
     """
-    entries = checkout.entries(path, recursive=True)
+    source = definition.source
+    if not isinstance(source, GitSource) or not (source.repo or source.revision):
+        return gitops_checkout
+    url, revision = source.repo or info.remote, source.revision or ""
+    try:
+        if not url:
+            return Checkout.open(info.repository, revision)
+        return _fetch_once(directory, url, revision, tools, info.options.command_timeout)
+    except RepositoryError as error:
+        field = "git.revision" if isinstance(error, RevisionError) else "git.repo" if source.repo else ""
+        error.with_context(field=field)
+        raise
+
+
+def list_directory_files(checkout: Checkout, path: str) -> list[TreeEntry]:
+    """List the files in a directory recursively, sorted by path.
+
+    Raises:
+        RepositoryError: The directory does not exist in the commit.
+        RenderError: The directory contains a submodule.
+    """
+    entries = checkout.list_tree(path, recursive=True)
     for entry in entries:
-        if entry.mode == SUBMODULE:
-            raise RenderError("is a git submodule, which is not fetched", subject=entry.path, hint="copy its files")
+        if entry.mode == SUBMODULE_MODE:
+            raise RenderError("git submodules are not supported", subject=entry.path, hint="commit the files directly")
     return entries
 
 
-def source_entries(checkout: Checkout, path: str) -> list[TreeEntry]:
-    """The same of ``git.path``.
-
-    :raises RenderError: there is no such folder in the commit, or a submodule is in it.
-    """
+def list_source_files(checkout: Checkout, path: str) -> list[TreeEntry]:
+    """List the files in `git.path`, and report a missing directory as an error in that field."""
     try:
-        return folder_entries(checkout, path)
+        return list_directory_files(checkout, path)
     except RepositoryError as error:
         raise RenderError(error.message, subject=path, hint=error.hint, field="git.path") from error
 
 
-def committed_file(checkout: Checkout, path: str, field: str) -> bytes:
-    """The content of a file of the commit, by its normalised path from the root of the repository.
+def read_committed_file(checkout: Checkout, path: str, field: str) -> bytes:
+    """Read the file that a field of the definition references. `path` is normalized and relative to the root.
 
-    :param field: the definition's field that names it.
-    :raises RenderError: it is missing, something else than a file, a Git LFS pointer, or encrypted.
+    Raises:
+        RenderError: The path is not a regular file, or the file is a Git LFS pointer or encrypted.
     """
     try:
-        entries = checkout.entries(posixpath.dirname(path) or ".", recursive=False)
+        entries = checkout.list_tree(posixpath.dirname(path) or ".", recursive=False)
     except RepositoryError:
         entries = []
-    found = [entry for entry in entries if entry.path == path]
-    if not found or found[0].kind != "blob" or found[0].mode == SYMBOLIC_LINK:
-        what = "is a symbolic link" if found and found[0].mode == SYMBOLIC_LINK else "is no file"
-        message = f"{what} of commit {checkout.commit[:12]}"
-        raise RenderError(message, subject=path, hint="correct the path", field=field)
-    content = checkout.read(found)[path]
+    entry = next((entry for entry in entries if entry.path == path and entry.object_type == "blob"), None)
     try:
-        refuse_lfs_pointer(content, path)
-        refuse_encrypted(content, path)
+        if entry is None:
+            raise RenderError(f"file not found in commit {checkout.commit[:12]}", hint="correct the path")
+        if entry.mode == SYMLINK_MODE:
+            raise RenderError("symlinks are not supported", hint="use the path of the target file")
+        content = checkout.read_files([entry])[path]
+        reject_lfs_pointer(content, path)
+        reject_sops_encrypted(content, path)
     except RenderError as error:
-        error.about(field=field)
+        error.with_context(subject=path, field=field)
         raise
     return content
 
 
-def refuse_lfs_pointer(content: bytes | str, path: str) -> None:
-    """:raises RenderError: when git has a pointer in the place of the file."""
+def reject_lfs_pointer(content: bytes | str, path: str) -> None:
+    """Raise `RenderError` if the content is a Git LFS pointer."""
     text = content if isinstance(content, str) else content[: len(_LFS_HEADER)].decode("utf-8", "replace")
     if text.startswith(_LFS_HEADER):
-        raise RenderError("is a Git LFS pointer, not the file", subject=path, hint="commit the file itself")
+        raise RenderError("the file is a Git LFS pointer", subject=path, hint="commit the file without Git LFS")
 
 
-def refuse_encrypted(content: bytes, path: str) -> None:
-    """:raises RenderError: when the file was encrypted with SOPS and is not decrypted by anything before it is used."""
-    if _SOPS_CODE.search(content):
-        raise RenderError("is encrypted with sops", subject=path, hint="it can't be used as it is")
+def reject_sops_encrypted(content: bytes, path: str) -> None:
+    """Raise `RenderError` if the content is encrypted with SOPS."""
+    if _SOPS_MAC.search(content):
+        raise RenderError("files encrypted with SOPS are not supported", subject=path)
 
 
-def refuse_values(definition: Definition, reason: str) -> None:
-    """:raises RenderError: when values are given to a source that has no use for them."""
+def reject_helm_values(definition: AddonDefinition, message: str) -> None:
+    """Raise `RenderError` with this message if the definition sets any Helm values."""
     fields = {
         "values": definition.values,
         "valuesFrom": definition.values_from,
         "git.valuesFiles": definition.source.values_files,
     }
-    if given := [field for field, value in fields.items() if value]:
-        raise RenderError(reason, hint="remove them, or use a chart", field=", ".join(given))
+    if used := [field for field, value in fields.items() if value]:
+        raise RenderError(message, hint="remove the Helm values, or use a chart", field=", ".join(used))
 
 
-# What a run gives its renders: programs, cache, a place for temporary files, and the checkout that a source is in.
-
-
-_ASKED = "repositories.json"
-
-
-def tools_of(session: Session, started: list[str], progress: Callable[[str], None]) -> Tools:
-    """:param started: gets the calls of programs, such as ``helm template``."""
-    options = session.info.options
-    return Tools(
-        cache=CacheFolder.open(options.cache),
-        helm=partial(Program.find, "helm", options.helm, options.program_seconds, started.append),
-        kustomize=partial(Program.find, "kustomize", options.kustomize, options.program_seconds, started.append),
-        allow=frozenset(options.kustomize_allow),
-        work=session.directory.folder("work"),
-        too_slow=session.too_slow,
-        progress=progress,
-        connect=session.connection,
-    )
-
-
-def source_checkout(session: Session, definition: Definition, gitops: Checkout, tools: Tools) -> Checkout:
-    """The repository that ``git.path`` is in, at its commit: the same one for all add-ons of a run that name it.
-
-    What a branch is at is asked once; so is a repository that can't be reached.
-    :raises RepositoryError: it can't be reached, or has no such revision; names the field of the definition.
-    """
-    source = definition.source
-    if not isinstance(source, GitSource) or not (source.repo or source.revision):
-        return gitops
+def _fetch_once(directory: RunDirectory, url: str, revision: str, tools: RenderTools, timeout: int) -> Checkout:
+    """Fetch a revision and save the outcome, so that all add-ons of the run get the same commit or the same error."""
+    key = f"{url} {revision}"
+    results = directory.read_json(_FETCH_RESULTS_FILE) or {}
+    previous = results.get(key) or {}
+    if "error" in previous:
+        raise (RevisionError if previous["is_revision_error"] else RepositoryError)(**previous["error"])
     try:
-        return _checkout(session, source, tools)
+        checkout = fetch_revision(url, previous.get("commit", revision), tools.cache, timeout, tools.on_progress)
     except RepositoryError as error:
-        error.about(field="git.revision" if isinstance(error, RevisionError) else "git.repo" if source.repo else "")
+        details = {"message": error.message, "subject": error.subject, "hint": error.hint}
+        failure = {"error": details, "is_revision_error": isinstance(error, RevisionError)}
+        directory.write_json(_FETCH_RESULTS_FILE, {**results, key: failure})
         raise
-
-
-def _checkout(session: Session, source: GitSource, tools: Tools) -> Checkout:
-    repo, revision = source.repo or session.info.remote, source.revision or ""
-    if not repo:
-        return Checkout.open(session.info.repository, revision)
-    name, seconds = f"{repo} {revision}", session.info.options.program_seconds
-    asked = session.directory.read_json(_ASKED) or {}
-    known = asked.get(name) or {}
-    if "error" in known:
-        message, subject, hint = known["error"]
-        raise (RevisionError if known["revision"] else RepositoryError)(message, subject=subject, hint=hint)
-    try:
-        checkout = fetch(repo, known.get("commit", revision), tools.cache, seconds, tools.progress)
-    except RepositoryError as error:
-        # Which field that is depends on the definition.
-        told, of_revision = [error.message, error.subject, error.hint], isinstance(error, RevisionError)
-        session.directory.write_json(_ASKED, {**asked, name: {"error": told, "revision": of_revision}})
-        raise
-    session.directory.write_json(_ASKED, {**asked, name: {"commit": checkout.commit}})
+    directory.write_json(_FETCH_RESULTS_FILE, {**results, key: {"commit": checkout.commit}})
     return checkout

@@ -1,53 +1,54 @@
-"""Runs the test hooks of an add-on, as ``helm test`` does. No sync ever does, and their outcome changes no phase."""
+"""Run the test hooks of an add-on, as `helm test` does. Tests never run in a sync and do not change the phase."""
 
 from __future__ import annotations
 
-from ...addon.plan import Plan
+from ...addon.plan import HookPlan, Plan
 from ...common.errors import PlanError
-from ...common.text import counted
+from ...common.reasons import Code, Reason
+from ...common.text import format_count
 from ..hooks.runner import run_hooks
-from ..plan.hooks import plan_hooks
-from ..run.context import Progress, Session, failure_kept
-from ..run.lock import take_lock
-from .prepare import render
-from .queue import suspension
-from .reconcile import release
+from ..plan.builder import redact_messages
+from ..plan.hooks import build_hook_plan
+from ..run.context import AddonContext
+from ..run.lock import acquire_lock, release_lock
+from .prepare import build_plan_request, render_addon
+from .queue import get_suspend_reason
 
 
-def plan_tests(session: Session, name: str, progress: Progress) -> Plan:
-    """A plan of nothing but the tests, kept in the run directory; an add-on that rests has none due.
+def plan_tests(addon: AddonContext) -> Plan:
+    """Store a plan that contains only the test hooks. The plan of a suspended add-on is empty.
 
-    :raises PlanError: when it has tests, and the cluster does not run what they were written for.
+    Raises:
+        PlanError: A test hook is invalid, or the tests belong to a revision that is not the applied revision.
     """
-    bundle = render(session, name, progress)
-    record, outcome = session.record(name), session.directory.outcome(name)
-    made = Plan(name, bundle.digest, record.resource_version, session.info.comparable)
-    with failure_kept(session, name):
-        if session.rests(name):
-            outcome.message = f"not tested: {suspension(record)}"
-        else:
-            made.hooks = plan_hooks(session, bundle, "test")
-            outcome.message = f"has {counted(len(made.hooks.due), 'test hook')}"
-        if made.hooks.due and not record.has_applied(bundle):
+    bundle, resource = render_addon(addon), addon.resource
+    with addon.capture_failure():
+        request = build_plan_request(addon, bundle)
+        hooks = HookPlan() if addon.is_suspended else build_hook_plan(request, "test")
+        plan = redact_messages(Plan(addon.name, bundle.digest, resource.resource_version, hooks=hooks), request)
+        if hooks.pending and not resource.has_applied(bundle):
             raise PlanError(
-                "is not tested, since the cluster does not run what this commit renders",
-                hint="sync it first, or name the commit that runs in addon_revision",
+                "cannot run the tests, because this commit is not the one that is applied",
+                hint="sync the add-on first, or set addon_revision to the applied commit",
             )
-        if made.refusing:
-            raise PlanError(made.refusing[0].reason, subject=str(made.refusing[0].key))
-    session.directory.save_outcome(outcome)
-    session.directory.save_plan(made)
-    return made
+        for item in plan.blocking_items:
+            raise PlanError(item.message, subject=str(item.key), code=item.code)
+    with addon.edit_result() as result:
+        if addon.is_suspended:
+            result.set_reason("", Reason(Code.NOT_TESTED, detail=get_suspend_reason(resource)))
+        else:
+            result.set_reason("", Reason(Code.TESTS_FOUND, hooks=format_count(len(hooks.pending), "test hook")))
+    addon.directory.save_plan(plan)
+    return plan
 
 
-def run_tests(session: Session, name: str, progress: Progress) -> None:
-    """Carry out the plan of ``plan_tests``, under the add-on's lock. :raises HookError: at the first that fails."""
+def run_tests(addon: AddonContext) -> None:
+    """Run the hooks from `plan_tests` under the add-on's lock. Raise `HookError` at the first failure."""
     try:
-        with failure_kept(session, name):
-            take_lock(session, name, progress)
-        run_hooks(session, name, "test", progress)
+        with addon.capture_failure():
+            acquire_lock(addon)
+        run_hooks(addon, "test")
     finally:
-        release(session, name)
-    outcome = session.directory.outcome(name)
-    outcome.message = "its tests passed"
-    session.directory.save_outcome(outcome)
+        release_lock(addon)
+    with addon.edit_result() as result:
+        result.set_reason("", Reason(Code.TESTS_PASSED))

@@ -1,190 +1,188 @@
-"""The definition files of a commit: which files are some, which hold, and which add-ons a broken one protects."""
+"""Load the definition files of a commit, and find the add-ons whose file was removed."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
 
-from ...addon.definition import Definition, claimed_name, parse_definition
-from ...addon.resource import Record
+from ...addon.definition import AddonDefinition, extract_addon_name, parse_definition, sort_by_dependencies
+from ...addon.resource import AddonResource
 from ...common.errors import AddonError, DefinitionError, RepositoryError
 from ...common.names import SOURCE_ANNOTATION
-from ...common.text import listed
-from ...tools.git.repository import SYMBOLIC_LINK, Checkout, TreeEntry
-from ..run.workspace import InvalidDefinition, SourcedDefinition
+from ...common.text import format_list
+from ...tools.git.repository import SYMLINK_MODE, Checkout, TreeEntry
+from ..run.workspace import DefinitionFile, InvalidDefinition
 
 
 @dataclass(slots=True)
 class DefinitionFiles:
-    """The definition files of a commit, sorted into valid and invalid ones, and the names of what is beside them."""
+    """The contents of the definitions directory.
 
-    valid: dict[str, SourcedDefinition] = field(default_factory=dict)
+    Attributes:
+        valid: The valid files by add-on name.
+        ignored: The entries that are not definition files. Directory names end with a slash.
+    """
+
+    valid: dict[str, DefinitionFile] = field(default_factory=dict)
     invalid: list[InvalidDefinition] = field(default_factory=list)
     ignored: list[str] = field(default_factory=list)
 
-    def refuse(self, name: str, reason: str) -> None:
-        self.invalid.append(InvalidDefinition(self.valid.pop(name).file, name, reason))
-
     @property
-    def protected(self) -> set[str]:
-        return {item.name for item in self.invalid if item.name}
+    def names(self) -> set[str]:
+        """The names of all add-ons that have a file, valid or not."""
+        return self.valid.keys() | {invalid.name for invalid in self.invalid if invalid.name}
 
-    def refuse_unknown_dependencies(self) -> None:
-        """Refuse definitions that depend on an add-on no file defines, until none is left that does."""
-        while True:
-            known = self.valid.keys() | self.protected
-            for name, sourced in self.valid.items():
-                unknown = [other for other in sourced.definition.depends_on if other not in known]
-                if unknown:
-                    self.refuse(name, f"{sourced.file}: dependsOn: no file defines {', '.join(unknown)}")
-                    break
-            else:
-                return
+    def reject(self, name: str, message: str) -> None:
+        """Move an add-on's file from `valid` to `invalid`."""
+        self.invalid.append(InvalidDefinition(self.valid.pop(name).file, name, message))
+
+    def resolve_dependencies(self) -> list[str]:
+        """Reject unknown and circular dependencies, and return the valid add-ons in dependency order."""
+        names = self.names
+        for name, source in list(self.valid.items()):
+            if unknown := [other for other in source.definition.depends_on if other not in names]:
+                self.reject(name, f"{source.file}: dependsOn: no definition file for {', '.join(unknown)}")
+        order, cycles = sort_by_dependencies({name: source.definition for name, source in self.valid.items()})
+        for name, error in cycles.items():
+            self.reject(name, f"{self.valid[name].file}: {error.message}")
+        return [name for name in order if name in self.valid]
 
 
-def read_definition_files(checkout: Checkout, path: str) -> DefinitionFiles:
-    """:param path: the folder, relative to the checkout. :raises RepositoryError: it can't be read."""
+def load_definition_files(checkout: Checkout, path: str) -> DefinitionFiles:
+    """Parse the YAML files in a directory of the checkout. Raise `RepositoryError` if it cannot be read."""
     if path.startswith("/") or ".." in PurePosixPath(path).parts:
-        raise RepositoryError("addon_path is a folder inside addon_repo", subject=path)
+        raise RepositoryError("addon_path must be a relative path inside addon_repo", subject=path)
     try:
-        entries = checkout.entries(path, recursive=False)
+        entries = checkout.list_tree(path, recursive=False)
     except RepositoryError as error:
-        error.hint = error.hint or "give the folder with the definition files as addon_path; nothing was removed"
+        error.hint = error.hint or "set addon_path to the directory with the definition files. No add-on was removed"
         raise
-    named = [entry for entry in entries if _is_definition_file(entry)]
-    files, parsed = DefinitionFiles(ignored=_ignored(entries, named)), defaultdict[str, list[SourcedDefinition]](list)
-    contents = checkout.read(entry for entry in named if entry.mode != SYMBOLIC_LINK)
-    for entry in named:
+    yaml_entries = [entry for entry in entries if _is_definition_file(entry)]
+    contents = checkout.read_files(entry for entry in yaml_entries if entry.mode != SYMLINK_MODE)
+    files = DefinitionFiles(ignored=_list_ignored_entries(entries))
+    paths_by_name: dict[str, list[str]] = defaultdict(list)
+    for entry in yaml_entries:
+        content = contents.get(entry.path, b"")
         try:
-            definition = _read_file(entry, contents)
+            definition = _parse_file(entry, content)
         except AddonError as error:
-            name = claimed_name(_text(contents, entry), entry.path) or ""
-            files.invalid.append(InvalidDefinition(entry.path, name, str(error)))
+            name = extract_addon_name(content.decode("utf-8", "replace"), entry.path) or ""
+            files.invalid.append(InvalidDefinition(entry.path, name, str(error), error.code))
         else:
-            parsed[definition.name].append(SourcedDefinition(entry.path, entry.blob, definition))
-    for name, sourced in parsed.items():
-        files.valid[name] = sourced[0]
-        broken = [item.file for item in files.invalid if item.name == name]
-        claiming = [*(item.file for item in sourced), *broken]
-        if len(claiming) > 1:
-            files.refuse(name, f"{', '.join(sorted(claiming))}: name: {name} is defined more than once")
+            name = definition.name
+            files.valid.setdefault(name, DefinitionFile(entry.path, entry.object_id, definition))
+        paths_by_name[name].append(entry.path)
+    for name, paths in paths_by_name.items():
+        if name in files.valid and len(paths) > 1:
+            files.reject(name, f'{", ".join(sorted(paths))}: duplicate add-on name "{name}"')
     return files
 
 
-def _is_definition_file(entry: TreeEntry) -> bool:
-    name = PurePosixPath(entry.path).name
-    return entry.kind == "blob" and name.lower().endswith((".yaml", ".yml")) and not name.startswith(".")
-
-
-def _ignored(entries: list[TreeEntry], named: list[TreeEntry]) -> list[str]:
-    """Names of all other entries, folders with a slash; files of git itself are nobody's definitions."""
-    others = [(PurePosixPath(entry.path).name, entry.kind) for entry in entries if entry not in named]
-    return [f"{name}/" if kind == "tree" else name for name, kind in others if not name.startswith(".git")]
-
-
-def _read_file(entry: TreeEntry, contents: dict[str, bytes]) -> Definition:
-    if entry.mode == SYMBOLIC_LINK:
-        raise DefinitionError("is a symbolic link", subject=entry.path, hint="give a file")
-    text = _text(contents, entry)
-    if "\ufffd" in text and text.encode() != contents[entry.path]:
-        raise DefinitionError("not UTF-8 text", subject=entry.path, hint="save it as UTF-8")
-    return parse_definition(text, entry.path)
-
-
-def _text(contents: dict[str, bytes], entry: TreeEntry) -> str:
-    return contents.get(entry.path, b"").decode("utf-8", "replace")
-
-
-# Which records have lost their definition file, and whether that can be believed; and whose folder it is.
-#
-# Git trouble is not deletion: a record of another folder or another repository, a file that can't be read,
-# or most files
-# gone at once is no reason to let go of an add-on.
-
-
-def removed_addons(
+def find_removed_addons(
     checkout: Checkout,
     path: str,
-    records: dict[str, Record],
-    defined: Collection[str],
+    resources: Mapping[str, AddonResource],
+    defined_names: Collection[str],
     invalid: list[InvalidDefinition],
     only: Collection[str],
     has_commit: Callable[[str], bool],
 ) -> tuple[list[str], list[str]]:
-    """The add-ons whose file is gone from the folder ``path``, and warnings about those that are left alone.
+    """Find the add-ons whose definition file was removed from `path`.
 
-    :param defined: names that a definition file, valid or not, is about.
-    :param only: names that were asked for; what is named there is let go of without these doubts.
-    :param has_commit: whether the repository has a commit, as far as that can be told.
-    :raises RepositoryError: when more than one, and more than half, of the folder's add-ons would be let go of.
+    A wrong directory, repository or revision must not look like a removal, and neither must an unparsable file. Naming
+    an add-on in `only` skips the repository and revision checks. `defined_names` is `DefinitionFiles.names`.
+
+    Returns:
+        The names of the removed add-ons, and warnings about the add-ons whose removal cannot be confirmed.
+
+    Raises:
+        RepositoryError: More than one add-on, and more than half of the directory's add-ons, would be removed.
     """
-    unreadable = [item.file for item in invalid if not item.name]
-    invalid_files = {item.file for item in invalid}
-    removed: list[str] = []
-    warnings: list[str] = []
-    elsewhere: dict[str, list[str]] = defaultdict(list)
-    for name, record in sorted(records.items()):
-        if not record.from_git or name in defined or record.source_file in invalid_files:
+    unparsable = [entry.file for entry in invalid if not entry.name]
+    invalid_files = {entry.file for entry in invalid}
+    removed, warnings = [], []
+    by_other_directory: dict[PurePosixPath, list[str]] = defaultdict(list)
+    for name, resource in sorted(resources.items()):
+        if not resource.is_from_git or name in defined_names or resource.source_file in invalid_files:
             continue
-        if not _is_from(record, path):
-            elsewhere[str(PurePosixPath(record.source_file).parent)].append(name)
-        elif unreadable:
+        if not _is_from_directory(resource, path):
+            by_other_directory[PurePosixPath(resource.source_file).parent].append(name)
+        elif unparsable:
+            warnings.append(f"ignoring add-on {name}: it may be defined in {unparsable[0]}, which cannot be parsed")
+        elif name not in only and not has_commit(resource.source_commit):
             warnings.append(
-                f"add-on {name} may be the one that {unreadable[0]} is about, which can't be read: left alone"
+                f"ignoring add-on {name}: it was synced from commit {resource.source_commit[:12]}, which is not in "
+                "this repository. To remove the add-on, list it in addon_only"
             )
-        elif name not in only and not has_commit(record.source_commit):
-            doubt = f"was recorded at commit {record.source_commit[:12]}, which this repository does not have"
-            warnings.append(f"add-on {name} {doubt}: left alone (name it in addon_only to let go of it)")
         else:
             removed.append(name)
-    for folder, names in elsewhere.items():
-        warnings.append(f"left alone, since they come from the folder {folder}, not from {path}: {', '.join(names)}")
-    if not only:
-        _refuse_mass_removal(checkout, path, records, [name for name in removed if not _is_marked(records[name])])
+    for directory, names in by_other_directory.items():
+        warnings.append(f"ignoring add-ons that were synced from {directory} instead of {path}: {', '.join(names)}")
+    unexpected = [name for name in removed if not _has_uninstall_request(resources[name])]
+    total = sum(_is_from_directory(resource, path) for resource in resources.values())
+    if not only and len(unexpected) > max(1, total / 2):
+        raise RepositoryError(
+            f"{len(unexpected)} of {total} add-ons have no definition file at commit {checkout.commit[:12]}: "
+            f"{format_list(unexpected, 5)}",
+            subject=path,
+            hint="check addon_repo, addon_revision and addon_path. To remove these add-ons, list them in addon_only",
+        )
     return removed, warnings
 
 
-def refuse_other_folder(checkout: Checkout, path: str, records: dict[str, Record], defined: Collection[str]) -> None:
-    """Stop a run that was given the folder of another cluster: it would change, and prune, what runs in this one.
+def check_definitions_directory(
+    checkout: Checkout, path: str, resources: Mapping[str, AddonResource], defined_names: Collection[str]
+) -> None:
+    """Stop a run whose `path` is meant for another cluster, because the run would change or prune the wrong objects.
 
-    :param defined: as in ``removed_addons``.
-    :raises RepositoryError: when add-ons are recorded from another folder, which still has their files.
+    Raises:
+        RepositoryError: An add-on was synced from a file in another directory, and that file still exists.
     """
-    clashes = {
+    conflicts = {
         name: file
-        for name in sorted(records.keys() & set(defined))
-        if (file := records[name].source_file)
-        and not _is_from(records[name], path)
-        and checkout.object_id(checkout.commit, file)
+        for name in sorted(resources.keys() & set(defined_names))
+        if (file := resources[name].source_file)
+        and not _is_from_directory(resources[name], path)
+        and checkout.find_object_id_at(checkout.commit, file)
     }
-    if clashes:
+    if conflicts:
         raise RepositoryError(
-            f"defines add-ons that this cluster has from other files: {listed(list(clashes.values()), 3)}",
+            "add-ons with the same names were previously synced to this cluster from files in another directory: "
+            f"{format_list(list(conflicts.values()), 3)}",
             subject=path,
-            hint="check addon_path, and which cluster it is; if they are to come from here from now on, remove those "
-            f"files, or run: kubectl annotate radd {' '.join(clashes)} {SOURCE_ANNOTATION}-",
+            hint="check addon_path and the kubeconfig context. To move the add-ons to this directory, delete the "
+            "listed files from the repository, or run: "
+            f"kubectl annotate radd {' '.join(conflicts)} {SOURCE_ANNOTATION}-",
         )
 
 
-def _is_marked(record: Record) -> bool:
-    """Whether somebody announced that this very file would go."""
-    return bool(record.uninstall_mark) and record.uninstall_mark == record.source_blob
+def _is_definition_file(entry: TreeEntry) -> bool:
+    name = PurePosixPath(entry.path).name
+    return entry.object_type == "blob" and name.lower().endswith((".yaml", ".yml")) and not name.startswith(".")
 
 
-def _is_from(record: Record, path: str) -> bool:
-    return record.from_git and PurePosixPath(record.source_file).parent == PurePosixPath(path)
+def _list_ignored_entries(entries: list[TreeEntry]) -> list[str]:
+    others = (entry for entry in entries if not _is_definition_file(entry))
+    names = [PurePosixPath(entry.path).name + ("/" if entry.object_type == "tree" else "") for entry in others]
+    return [name for name in names if not name.startswith(".git")]
 
 
-def _refuse_mass_removal(checkout: Checkout, path: str, records: dict[str, Record], removed: list[str]) -> None:
-    """A wrong branch or revision looks as if most add-ons had left git."""
-    recorded = sum(1 for record in records.values() if _is_from(record, path))
-    if len(removed) > 1 and len(removed) * 2 > recorded:
-        more = ", …" if len(removed) > 5 else ""
-        raise RepositoryError(
-            f"{len(removed)} of the {recorded} add-ons recorded from it have no definition file at commit"
-            f" {checkout.commit[:12]} ({', '.join(removed[:5])}{more})",
-            subject=path,
-            hint="check addon_repo, addon_revision, addon_path; to let go of them on purpose, name them in addon_only",
-        )
+def _parse_file(entry: TreeEntry, content: bytes) -> AddonDefinition:
+    if entry.mode == SYMLINK_MODE:
+        raise DefinitionError("symbolic links are not supported", subject=entry.path, hint="use a regular file")
+    try:
+        text = content.decode()
+    except UnicodeDecodeError:
+        raise DefinitionError("invalid UTF-8", subject=entry.path, hint="save the file as UTF-8") from None
+    return parse_definition(text, entry.path)
+
+
+def _has_uninstall_request(resource: AddonResource) -> bool:
+    """Return True if an uninstall was requested for the last synced version of the definition file."""
+    return bool(resource.uninstall_request) and resource.uninstall_request == resource.source_blob
+
+
+def _is_from_directory(resource: AddonResource, path: str) -> bool:
+    return resource.is_from_git and PurePosixPath(resource.source_file).parent == PurePosixPath(path)

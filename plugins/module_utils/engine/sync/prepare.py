@@ -1,150 +1,181 @@
-"""The third step: what applying a bundle would do to the live cluster, object by object, without writing anything.
-
-Every object is dry-run by the API server. What can't be, because its namespace or its kind comes with the same run, is
-*simulated*; what could not be checked is *unknown* and says why. One object's failure is that object's result.
-"""
+"""The render and plan steps. Each runs once per add-on, and again under the lock if its inputs have changed."""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
-from ...addon.bundle import Bundle
-from ...addon.plan import Plan, PlanItem
+from ...addon.bundle import Bundle, UninstallReport
+from ...addon.plan import Plan, ReplanCause
 from ...common.errors import PlanError
-from ...k8s.manifest.graph import ObjectOrder
-from ..gates.effects import approval_of
-from ..gates.gates import judge
-from ..plan.conflicts import Claims, settle_claims
-from ..plan.diffs import States
-from ..plan.digest import note_inputs, seal
-from ..plan.hooks import operation_of, plan_hooks
-from ..plan.objects import SourcePlanner
-from ..plan.prune import LeftPlanner
-from ..plan.recreate import leave_out_dependents
-from ..rbac.preflight import missing_rights
-from ..render.pipeline import render_bundle, why_open
-from ..render.release_mode import install_or_upgrade
-from ..run.context import Progress, Session, failure_kept
-from ..run.dependencies import changed_dependency
-from ..run.lock import held_if_taken
-from ..uninstall.lifecycle import uninstall_bundle
-from ..uninstall.report import uninstall_report
+from ...k8s.api.snapshot import Snapshot
+from ...k8s.manifest.objects import GroupKind
+from ..gates.effects import build_approval
+from ..gates.gates import GateInput, evaluate_gates
+from ..plan.builder import build_plan, rebuild_plan_after_hooks
+from ..plan.conflicts import OwnershipIndex, resolve_ownership_conflicts
+from ..plan.inputs import PlanRequest
+from ..rbac.preflight import check_permissions
+from ..render.pipeline import get_provisional_render_reason, render_bundle
+from ..run.context import AddonContext
+from ..run.dependencies import has_changed_dependency, list_dependencies, list_dependents, load_dependency_bundles
+from ..run.lock import hold_lock_if_acquired
+from ..run.store import AddonStore
+from ..run.workspace import Intent, RunDirectory, RunInfo
+from ..uninstall.lifecycle import build_uninstall_bundle
+from ..uninstall.report import build_uninstall_report
 
 
-def plan(session: Session, name: str, progress: Progress) -> Plan:
-    """The add-on's plan: PLAN's stored one, unless a new one is due.
+def render_addon(addon: AddonContext) -> Bundle:
+    """Return the add-on's bundle, and render it unless the stored one is still valid.
 
-    :raises AddonError: when there is no bundle to plan, or the cluster can't be used.
+    Raises:
+        AddonError: The source cannot be rendered. The error is also saved as the add-on's result.
     """
-    bundle = session.directory.bundle(name)
-    if bundle is None:
-        known_error = session.directory.outcome(name).error
-        raise PlanError(known_error.removeprefix(f"add-on {name}: ") or "was not rendered", addon=name)
-    known = session.directory.plan(name)
-    if known:
-        known.replan_reason = _replan_reason(session, known)
-        if not known.replan_reason:
-            return known
-    with failure_kept(session, name), held_if_taken(session, name):
-        made = _plan(session, bundle, progress, known)
-    if known:
-        made.replan_reason = known.replan_reason
-        made.first = known.first or approval_of(session.key, known)
-        settle_claims(session, made, Claims.of(session, session.directory.bundles()))
-        judge(session, made, bundle)
-        outcome = session.directory.outcome(name)
-        outcome.note_plan(made)
-        session.directory.save_outcome(outcome)
-    session.directory.save_plan(made)
-    return made
-
-
-def _replan_reason(session: Session, known: Plan) -> str:
-    """Why a stored plan may not be carried out as it stands; empty when it may."""
-    if session.record(known.name).resource_version != known.record_version:
-        return "its hooks ran" if session.directory.outcome(known.name).hooks else "its record moved"
-    if known.uninstall and session.directory.outcome(known.name).locked:
-        return "an uninstall goes by what the add-ons before it left"
-    if any(item.verdict in ("simulated", "unknown") for item in known.items):
-        return "some objects could not be checked before"
-    changed = changed_dependency(session, known.name)
-    return f"{changed}, which it depends on, changed in this run" if changed else ""
-
-
-def _plan(session: Session, bundle: Bundle, progress: Progress, known: Plan | None) -> Plan:
-    record, fresh = session.record(bundle.name), known is not None
-    states = States()
-    open_render = why_open(session, bundle)
-    items = SourcePlanner(session, bundle, states, open_render, progress).items()
-    order = ObjectOrder.of(item.manifest for item in bundle.objects)
-    leave_out_dependents(items, order)
-    left_out = next((item.key for item in items if item.left_out), None)
-    left_planner = LeftPlanner(session, bundle, states, open_render, fresh, left_out)
-    left = left_planner.left({item.uid for item in items if item.uid})
-    _put_in_order(items, order)
-    states.show([*items, *left.items], session.mask(bundle.name), bundle.manifests())
-    made = Plan(
-        name=bundle.name,
-        bundle_digest=bundle.digest,
-        record_version=record.resource_version,
-        comparable=session.info.comparable,
-        items=[*items, *left.items],
-        gone=left.gone,
-        notes=left.notes,
-        unknown=left.unknown,
-    )
-    if bundle.name in session.info.uninstalls:
-        made.uninstall = uninstall_report(session, made, bundle, states)
-    if known and session.directory.outcome(bundle.name).hooks:
-        _go_on_with(session, known, made)
-    else:
-        operation = "delete" if made.uninstall else operation_of(record, bundle, made.items)
-        made.hooks = plan_hooks(session, bundle, operation)
-    note_inputs(session.key, made, bundle, record.inventory)
-    seal(session.key, made)
-    made.rights = missing_rights(session, made, bundle, fresh=fresh)
-    judge(session, made, bundle)
-    return made
-
-
-def _go_on_with(session: Session, known: Plan, made: Plan) -> None:
-    """Keep in a plan that is made after hooks ran what this run has carried out: it still tells of the whole run."""
-    applied = {item.key for item in session.directory.outcome(made.name).applied}
-    done = {item.key: item for item in known.items if item.key in applied}
-    made.items = [done.get(item.key, item) for item in made.items]
-    made.hooks = known.hooks
-
-
-def _put_in_order(items: list[PlanItem], order: ObjectOrder) -> None:
-    """Note the layer of everything that the add-on has, and where an annotation overrules what the objects say."""
-    layers = order.layers(item.key for item in items if item.managed)
-    for item in items:
-        item.layer = layers.get(item.key, 0)
-        item.warnings += order.warnings.get(item.key, [])
-
-
-def render(session: Session, name: str, progress: Progress) -> Bundle:
-    """The add-on's bundle: rendered once per run, then read from the run directory.
-
-    One of a chart that reads the cluster is made again once the run changed something that the add-on depends on, or
-    the add-on's record moved: another run may have installed it.
-
-    :raises AddonError: names the add-on and what in its source is wrong; kept as the add-on's outcome.
-    """
-    known = session.directory.bundle(name)
-    if known and not _outdated(session, known):
-        return known
-    with failure_kept(session, name), held_if_taken(session, name):
-        if name in session.info.uninstalls:
-            bundle = uninstall_bundle(session, name)
-        else:
-            started: list[str] = []
-            bundle = install_or_upgrade(session, name, partial(render_bundle, session, name, progress, started))
-    session.directory.save_bundle(bundle)
+    if addon.bundle and not _is_outdated(addon, addon.bundle):
+        return addon.bundle
+    with addon.capture_failure(), hold_lock_if_acquired(addon):
+        bundle = build_uninstall_bundle(addon) if addon.intent is Intent.UNINSTALL else render_bundle(addon)
+    addon.save_bundle(bundle)
     return bundle
 
 
-def _outdated(session: Session, known: Bundle) -> bool:
-    if known.record_version is not None and known.record_version != session.record(known.name).resource_version:
+def plan_addon(addon: AddonContext) -> Plan:
+    """Return the add-on's plan, and build it unless the stored one is still valid.
+
+    Raises:
+        AddonError: The add-on was not rendered, or the API server is unusable.
+    """
+    bundle, result = addon.bundle, addon.load_result()
+    if bundle is None:
+        raise PlanError(result.error or "the add-on has not been rendered", addon=addon.name, code=result.code)
+    previous = addon.directory.load_plan(addon.name)
+    cause = _find_replan_cause(addon, previous) if previous else ""
+    if previous and not cause:
+        return replace(previous, replan_cause="")
+    with addon.capture_failure(), hold_lock_if_acquired(addon):
+        request = build_plan_request(addon, bundle, is_replan=previous is not None)
+        if previous and result.hooks:
+            plan = rebuild_plan_after_hooks(request, previous, {applied.key for applied in result.applied})
+        else:
+            plan = build_plan(request)
+        if request.is_uninstall:
+            plan = replace(plan, uninstall=_report_uninstall(addon, plan, request))
+        permissions = check_permissions(addon, plan, [bundle, *request.dependency_bundles], refresh=request.is_replan)
+        plan = replace(plan, missing_permissions=permissions)
+    if previous:
+        initial = previous.initial_approval or build_approval(request.hash_key, previous)
+        plan = replace(plan, replan_cause=cause, initial_approval=initial)
+        plan = resolve_ownership_conflicts(plan, load_ownership_index(addon.directory, addon.info, addon.store))
+    plan = apply_gates(addon, plan, bundle)
+    if previous:
+        with addon.edit_result() as result:
+            result.update_from_plan(plan)
+    addon.directory.save_plan(plan)
+    return plan
+
+
+def build_plan_request(addon: AddonContext, bundle: Bundle, *, is_replan: bool = False) -> PlanRequest:
+    """Collect the inputs of planning from the run."""
+    dependency_bundles = load_dependency_bundles(addon)
+    dependency_plans = filter(None, map(addon.directory.load_plan, list_dependencies(addon)))
+    return PlanRequest(
+        definition=addon.definition,
+        bundle=bundle,
+        resources=addon.store.resources,
+        cluster=addon.cluster,
+        hash_key=addon.connection.hash_key,
+        redactor=addon.redactor,
+        get_shared_snapshot=partial(_get_shared_snapshot, addon),
+        dependency_bundles=dependency_bundles,
+        dependency_changes={item.key for plan in dependency_plans for item in plan.changes},
+        provisional_reason=get_provisional_render_reason(addon.cluster.discovery, bundle, dependency_bundles),
+        is_uninstall=addon.intent is Intent.UNINSTALL,
+        is_replan=is_replan,
+        on_progress=addon.report_progress,
+    )
+
+
+def load_ownership_index(directory: RunDirectory, info: RunInfo, store: AddonStore) -> OwnershipIndex:
+    """Load all bundles and inventories of the run."""
+    return OwnershipIndex(
+        bundles=list(directory.load_bundles()),
+        definitions={name: directory.load_definition(name).definition for name in info.planned},
+        resources=store.resources,
+        intents=info.intents,
+        is_partial_run=bool(info.options.only),
+        load_plan=directory.load_plan,
+    )
+
+
+def apply_gates(addon: AddonContext, plan: Plan, bundle: Bundle) -> Plan:
+    """Return the plan with the decision of the gates."""
+    actions = {item.key: item.action for item in plan.items}
+    plan, result = replace(plan, missing_permissions=plan.missing_permissions.only_needed(actions)), addon.load_result()
+    dependents = list_dependents(addon) if plan.uninstall else []
+    data = GateInput(
+        plan=plan,
+        definition=addon.definition,
+        resource=addon.resource,
+        result=result,
+        hash_key=addon.connection.hash_key,
+        reviewed=addon.directory.expected_plan,
+        unknown_delete_hooks=bundle.incomplete_reason,
+        dependents=[name for name in dependents if result.locked or not _is_removed_first(addon, name)],
+    )
+    return replace(plan, gate=evaluate_gates(data))
+
+
+def _is_outdated(addon: AddonContext, bundle: Bundle) -> bool:
+    """Return True if another run may have installed the add-on, or if `lookup` results may have changed."""
+    if bundle.addon_resource_version not in (None, addon.resource.resource_version):
         return True
-    return known.connected and bool(changed_dependency(session, known.name))
+    return bundle.used_cluster and has_changed_dependency(addon)
+
+
+def _find_replan_cause(addon: AddonContext, plan: Plan) -> ReplanCause:
+    result = addon.load_result()
+    if addon.resource.resource_version != plan.addon_resource_version:
+        return "HooksRan" if result.hooks else "AddonResourceChanged"
+    if plan.uninstall and result.locked:
+        return "UninstallStarted"
+    if any(item.verdict in ("simulated", "unknown") for item in plan.items):
+        return "ObjectsUnverified"
+    return "DependencyChanged" if has_changed_dependency(addon) else ""
+
+
+def _is_removed_first(addon: AddonContext, dependent: str) -> bool:
+    """Return True if this run removes a dependent before it uninstalls the add-on."""
+    intent = addon.info.intents.get(dependent)
+    return intent is Intent.ORPHAN or (intent is Intent.UNINSTALL and bool(_load_runnable_plan(addon, dependent)))
+
+
+def _load_runnable_plan(addon: AddonContext, other: str) -> Plan | None:
+    """Return another add-on's plan, unless a gate stops the plan or that add-on is suspended."""
+    plan = addon.directory.load_plan(other)
+    is_suspended = addon.directory.load_definition(other).definition.suspend or addon.store.get(other).paused
+    return None if plan is None or plan.gate.name or is_suspended else plan
+
+
+def _report_uninstall(addon: AddonContext, plan: Plan, request: PlanRequest) -> UninstallReport:
+    plans = [_load_runnable_plan(addon, name) for name in addon.info.planned if name != addon.name]
+    report = build_uninstall_report(addon.cluster, plan, request.bundle, request.diffs, list(filter(None, plans)))
+    dependents = [name for name in list_dependents(addon) if addon.info.intents.get(name) is not Intent.UNINSTALL]
+    return replace(report, dependents=dependents)
+
+
+def _get_shared_snapshot(addon: AddonContext, kinds: set[GroupKind]) -> Snapshot:
+    """Return the run's snapshot of labeled objects. Each kind is listed once per run."""
+    stored = addon.directory.read_json("snapshot.json")
+    if not stored:
+        snapshot = addon.cluster.take_snapshot(kinds)
+    else:
+        snapshot = Snapshot.from_json(stored)
+        if not (missing := kinds - snapshot.listed_kinds - snapshot.get_unlisted_kinds().keys()):
+            return snapshot
+        more = addon.cluster.take_snapshot(missing)
+        snapshot.objects.update(more.objects)
+        snapshot.listed_kinds |= more.listed_kinds
+        snapshot.list_errors.update(more.list_errors)
+    addon.directory.write_json("snapshot.json", snapshot.to_json())
+    return snapshot

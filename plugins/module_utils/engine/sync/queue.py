@@ -1,140 +1,132 @@
-"""Between PLAN and CONVERGE: reads all bundles and plans, makes the checks that need them all, and says who is next."""
+"""The queue step: check all plans against each other, and choose the add-ons to reconcile."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
 from ...addon.bundle import Bundle
-from ...addon.operation import STARTED
+from ...addon.operation import OUTCOME_STARTED
 from ...addon.plan import Plan
-from ...addon.resource import Record
-from ...addon.result import Outcome, Phase
-from ...common.errors import AddonError
-from ..gates.approval import unreviewed_drop
-from ..gates.gates import judge
-from ..plan.conflicts import Claims, settle_claims
-from ..plan.digest import digest_of_drop
-from ..plan.inventory import inventory_after
-from ..run.applied_revision import is_unsaved
-from ..run.context import Session
-from ..run.dependencies import failed_dependency
-from .status import MESSAGE_CHARACTERS
+from ...addon.resource import AddonResource
+from ...addon.result import AddonResult
+from ...addon.status import MAX_MESSAGE_LENGTH
+from ...common.errors import PlanError
+from ...common.reasons import Code, Reason
+from ..gates.approval import check_orphan_review, compute_orphan_digest
+from ..gates.gates import GATE_PHASES
+from ..plan.conflicts import resolve_ownership_conflicts
+from ..plan.inventory import build_next_inventory
+from ..run.applied_revision import should_save_applied_revision
+from ..run.context import AddonContext, Run
+from ..run.dependencies import find_failed_dependency
+from ..run.workspace import Intent
+from .prepare import apply_gates, load_ownership_index
 
 
 @dataclass(slots=True)
-class Queue:
-    """``converge`` in dependency order, ``skipped`` with the reason of each."""
+class SyncQueue:
+    """The add-ons to reconcile, in order, and the add-ons that are skipped because a dependency failed."""
 
-    converge: list[str] = field(default_factory=list)
-    skipped: dict[str, str] = field(default_factory=dict)
-
-
-GATE_PHASES: dict[str, Phase] = {
-    "adoption": "Blocked",
-    "review": "Error",
-    "manual-sync": "OutOfSync",
-    "uninstall": "Blocked",
-}
+    to_reconcile: list[str] = field(default_factory=list)
+    skipped: dict[str, Reason] = field(default_factory=dict)
 
 
-def queue(session: Session) -> Queue:
-    """Judge the whole run. Every add-on has an outcome afterwards, also those that nothing will be done for."""
-    result = Queue()
-    info = session.info
-    for name, reason in info.protected.items():
-        session.directory.save_outcome(Outcome(name, phase="Error", error=reason, message=reason))
-        if _to_record(session, name, "Error", reason):
-            result.converge.append(name)
-    bundles = {bundle.name: bundle for bundle in session.directory.bundles()}
-    claims = Claims.of(session, bundles.values())
-    plans = {name: session.directory.plan(name) for name in info.planned}
-    for name, plan in plans.items():
-        bundle = bundles.get(name)
+def build_sync_queue(run: Run) -> SyncQueue:
+    """Give every add-on a result, and queue the add-ons that have objects or a status to write."""
+    info, queue = run.info, SyncQueue()
+    for addon in map(run.get_addon, info.select(Intent.REJECT)):
+        with addon.edit_result() as result:
+            result.set_reason("Error", info.get_rejection(addon.name))
+        if _is_status_outdated(addon):
+            queue.to_reconcile.append(addon.name)
+
+    index = load_ownership_index(run.directory, info, run.store)
+    bundles = {bundle.name: bundle for bundle in index.bundles}
+    for addon in map(run.get_addon, info.planned):
+        addon.bundle = bundle = bundles.get(addon.name)
+        plan = run.directory.load_plan(addon.name)
         if plan and bundle:
-            settle_claims(session, plan, claims)
-            judge(session, plan, bundle)
-            session.directory.save_plan(plan)
-    for name, plan in plans.items():
-        outcome = session.directory.outcome(name)
-        outcome.skipped = failed_dependency(session, name) if name in info.order else ""
-        due = _planned(session, outcome, plan, bundles.get(name)) if plan else _failed(session, outcome)
-        session.directory.save_outcome(outcome)
-        if outcome.skipped:
-            result.skipped[name] = outcome.skipped
-        elif due or (name in info.order and session.record(name).uninstall_stage):
-            result.converge.append(name)
-    for name in (name for name in info.removed if name not in info.uninstalls):
-        outcome = Outcome(name, phase="Pending", message="its definition left git", pending=True)
-        outcome.digest = digest_of_drop(session.key, session.record(name))
-        if reason := unreviewed_drop(session, name):
-            outcome.phase, outcome.message = "Error", reason
-        session.directory.save_outcome(outcome)
-        result.converge.append(name)
-    # Last, so that what takes objects over from them, or depended on them, has had its turn.
-    result.converge.sort(key=lambda name: name in info.uninstalls)
-    return result
+            plan = apply_gates(addon, resolve_ownership_conflicts(plan, index), bundle)
+            run.directory.save_plan(plan)
+        with addon.edit_result() as result:
+            result.skip_reason = find_failed_dependency(addon) if addon.intent is Intent.SYNC else None
+            _record_plan(addon, plan, result)
+        has_work = _has_work(addon, plan, bundle) if plan and bundle else _is_status_outdated(addon)
+        if result.skip_reason:
+            queue.skipped[addon.name] = result.skip_reason
+        elif has_work or (addon.intent is Intent.SYNC and addon.resource.status.uninstall):
+            queue.to_reconcile.append(addon.name)
+
+    for addon in map(run.get_addon, info.select(Intent.ORPHAN)):
+        hash_key = run.connection.hash_key
+        unreviewed = check_orphan_review(hash_key, addon.resource, run.directory.expected_plan)
+        with addon.edit_result() as result:
+            result.set_reason("Error" if unreviewed else "Pending", unreviewed or Reason(Code.DEFINITION_REMOVED))
+            result.pending, result.digest = True, compute_orphan_digest(hash_key, addon.resource)
+        queue.to_reconcile.append(addon.name)
+
+    # Uninstalls come last, after the add-ons that depend on an uninstalled add-on or take over its objects.
+    queue.to_reconcile.sort(key=lambda name: info.intents[name] is Intent.UNINSTALL)
+    return queue
 
 
-def _failed(session: Session, outcome: Outcome) -> bool:
-    """An add-on that could not be rendered or planned: its Error, once to be recorded."""
-    outcome.phase = "Error"
-    outcome.error = outcome.error or str(AddonError("was not planned", addon=outcome.name))
-    outcome.message = outcome.error
-    return _to_record(session, outcome.name, "Error", outcome.error)
+def get_suspend_reason(resource: AddonResource) -> Reason:
+    """Return the reason of a suspended add-on: the pause annotation, or else the definition."""
+    if not resource.paused:
+        return Reason(Code.SUSPENDED)
+    return Reason(Code.PAUSED, note=f": {resource.paused_reason}" if resource.paused_reason else "")
 
 
-def _planned(session: Session, outcome: Outcome, plan: Plan, bundle: Bundle | None) -> bool:
-    """Fill in the outcome of a planned add-on; whether CONVERGE has something to do or to record for it.
-
-    Its phase stays empty until CONVERGE decides it: how the last run ended is no outcome of this one.
-    """
-    name, record = outcome.name, session.record(outcome.name)
-    outcome.note_plan(plan)
-    if session.rests(name):
-        outcome.phase, outcome.message, outcome.pending = "Suspended", suspension(record), False
-        return _to_record(session, name, "Suspended", outcome.message)
-    if plan.gate == "refused":
-        outcome.message = plan.gate_reason
-        if plan.rights.is_error or any(item.verdict != "unknown" for item in plan.refusing):
-            outcome.phase, outcome.error = "Error", plan.gate_reason
-            return True
-        # Not to know is no error of a preview, which may have read rights alone (`unknown` in fail_on makes it one); a
-        # real run looks once more under the lock, so that a webhook that is down for a moment skips nobody.
-        return not session.info.check
-    if plan.gate:
-        outcome.phase, outcome.message = GATE_PHASES[plan.gate], plan.gate_reason
-        held = (record.status.get("preview") or {}).get("digest")
-        return held != plan.digest or _to_record(session, name, outcome.phase, plan.gate_reason)
-    if plan.left_out_reason:
-        outcome.phase = "Error"
-        outcome.error = outcome.message = plan.left_out_reason
-        return True
-    return plan.pending or _unrecorded(plan, bundle, record) or is_unsaved(session, record)
+def _record_plan(addon: AddonContext, plan: Plan | None, result: AddonResult) -> None:
+    """Set the phase if the plan already determines it. For all other plans, the reconcile steps set the phase."""
+    if plan is None:
+        if not result.error:
+            result.set_reason("Error", PlanError("no plan exists"))
+        return
+    result.update_from_plan(plan)
+    if addon.is_suspended:
+        result.set_reason("Suspended", get_suspend_reason(addon.resource))
+        result.pending = False
+    elif plan.gate.reason:
+        result.set_reason("" if _is_inconclusive(plan) else GATE_PHASES[plan.gate.name], plan.gate.reason)
+    elif plan.skipped_reason:
+        result.set_reason("Error", plan.skipped_reason)
 
 
-def _unrecorded(plan: Plan, bundle: Bundle | None, record: Record) -> bool:
-    """Whether the record does not say yet what is so, although no object has to change."""
-    status = record.status
+def _is_inconclusive(plan: Plan) -> bool:
+    """Return True if the preflight gate stops the plan only because some objects could not be checked."""
+    if plan.gate.name != "preflight" or plan.missing_permissions.is_error:
+        return False
+    return all(item.verdict == "unknown" for item in plan.blocking_items)
+
+
+def _has_work(addon: AddonContext, plan: Plan, bundle: Bundle) -> bool:
+    if addon.is_suspended:
+        return _is_status_outdated(addon)
+    if plan.gate.name == "preflight":
+        # A sync checks again under the lock, so that a brief webhook outage does not skip the dependents.
+        return not (_is_inconclusive(plan) and addon.info.check_mode)
+    if plan.gate.name:
+        return addon.resource.status.preview.get("digest") != plan.digest or _is_status_outdated(addon)
     return (
-        bundle is None
-        or record.phase != "Synced"
-        or "operation" in status
-        or record.condition("Healthy") != "True"
-        or status.get("observedGeneration") != record.generation
-        or (bool(record.history) and record.history[0].get("outcome") == STARTED)
-        or status.get("appliedHash") != bundle.digest
-        or status.get("renderKey") != bundle.render_key
-        or inventory_after(record.inventory, plan) != record.inventory
+        plan.pending or not _is_recorded_as_synced(addon.resource, plan, bundle) or should_save_applied_revision(addon)
     )
 
 
-def _to_record(session: Session, name: str, phase: str, message: str) -> bool:
-    record = session.record(name)
-    return record.exists and (record.phase != phase or record.status.get("message") != message[:MESSAGE_CHARACTERS])
+def _is_recorded_as_synced(resource: AddonResource, plan: Plan, bundle: Bundle) -> bool:
+    status = resource.status
+    return (
+        status.phase == "Synced"
+        and status.operation is None
+        and status.get_condition_status("Healthy") == "True"
+        and status.observed_generation == resource.generation
+        and not (status.history and status.history[0].get("outcome") == OUTCOME_STARTED)
+        and (status.applied_hash, status.render_key) == (bundle.digest, bundle.render_key)
+        and build_next_inventory(resource.inventory, plan) == resource.inventory
+    )
 
 
-def suspension(record: Record) -> str:
-    """Why an add-on is left as it is: the annotation in the cluster, or the field in git."""
-    if not record.paused:
-        return "suspend: true in git"
-    return "paused by annotation" + (f": {record.paused_reason}" if record.paused_reason else "")
+def _is_status_outdated(addon: AddonContext) -> bool:
+    resource, result = addon.resource, addon.load_result()
+    current = (resource.phase, resource.status.message)
+    return resource.exists and current != (result.phase, result.message[:MAX_MESSAGE_LENGTH])

@@ -1,203 +1,148 @@
-"""The frame around converging one add-on: take its lock, write down how it ended, give the lock back.
-
-``end`` and ``release`` never fail: a failure in a ``rescue`` or ``always`` would take every later add-on with it. What
-they could not write is kept in the outcome, where the summary finds it and fails the run.
-"""
+"""The first and last steps of reconciling one add-on: take its lock, write its status, delete its Addon resource."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from typing import Literal
 
-from ...addon.resource import Record
-from ...addon.result import Outcome, Phase
-from ...common.errors import AddonError, ClusterError, DefinitionError, PlanError
-from ...k8s.api.client import delete_options
-from ...k8s.api.errors import ApiError
-from ..gates.approval import unreviewed_drop
-from ..gates.sync_request import forget_approved_digest
-from ..run.context import Progress, Session
-from ..run.dependencies import failed_dependency
-from ..run.history import learn_caller
-from ..run.lock import held, lock_of, take_lock
-from ..run.state_secrets import bury, clear_tombstone, read_tombstone
-from ..run.store import COLLECTION, read_record, write_status
-from ..uninstall.lifecycle import begin_uninstall, call_off_uninstall, finish_uninstall
-from .queue import suspension
-from .status import status_after
+from ...addon.resource import AddonResource
+from ...addon.status import Phase
+from ...common.errors import AddonError, ClusterError, PlanError
+from ...common.reasons import Code, Reason
+from ...common.text import format_count
+from ..gates.approval import check_orphan_review
+from ..gates.sync_request import clear_approved_digest
+from ..run.context import AddonContext, Run
+from ..run.dependencies import find_failed_dependency
+from ..run.history import cache_caller_identity
+from ..run.lock import acquire_lock, hold_lock, release_lock
+from ..run.state_secrets import delete_tombstone, read_tombstone, write_tombstone
+from ..run.workspace import REMOVED, Intent
+from ..uninstall.lifecycle import begin_uninstall, cancel_uninstall, finish_uninstall
+from .queue import get_suspend_reason
+from .status import build_final_status
 
 
 @dataclass(frozen=True, slots=True)
-class Beginning:
-    """Facts that decide how an add-on goes on; exactly one of these is true, or ``active`` is."""
+class ReconcileDecision:
+    """The branch that the role takes for an add-on."""
 
-    removed: bool = False
-    uninstall: bool = False
-    suspended: bool = False
-    skipped: bool = False
-    reason: str = ""
-
-    @property
-    def active(self) -> bool:
-        return not (self.removed or self.uninstall or self.suspended or self.skipped)
+    path: Literal["active", "removed", "uninstall", "suspended", "skip"] = "active"
+    reason: Reason | None = None
 
 
-def begin(session: Session, name: str, progress: Progress) -> Beginning:
-    """Take the lock and read the record again.
+def begin_reconcile(addon: AddonContext) -> ReconcileDecision:
+    """Acquire the lock, read the Addon resource again, and decide how to continue.
 
-    :raises LockError: when another run works on the add-on. :raises DefinitionError: when its file is invalid.
+    Raises:
+        LockError: Another run holds the lock.
+        DefinitionError: The add-on's definition is invalid.
     """
-    info, directory = session.info, session.directory
-    outcome = directory.outcome(name)
-    if name in info.order:
-        outcome.skipped = failed_dependency(session, name)
-        if outcome.skipped:
-            directory.save_outcome(outcome)
-            return Beginning(skipped=True, reason=outcome.skipped)
-    take_lock(session, name, progress)
+    if addon.intent is Intent.SYNC and (reason := find_failed_dependency(addon)):
+        with addon.edit_result() as result:
+            result.skip_reason = reason
+        return ReconcileDecision("skip", reason)
+    acquire_lock(addon)
     try:
-        return _way_on(session, _record_under_lock(session, name))
+        return _decide(addon, _refresh_resource(addon))
     except ClusterError as error:
-        raise error.about(addon=name) from error
+        raise error.with_context(addon=addon.name) from None
 
 
-def _record_under_lock(session: Session, name: str) -> Record:
-    """The record as it is now, if the run can still go by what it found when it was opened."""
-    info, known = session.info, session.record(name)
-    record = read_record(session, name)
-    if record and record.resource_version != known.resource_version:
-        # Another run may have worked on it meanwhile, and brought kinds along.
-        session.rediscover()
-    if record is None:
-        raise ClusterError("its record was deleted during the run", hint="run again")
-    learn_caller(session)
-    if name in info.protected:
-        raise DefinitionError(info.protected[name])
-    if name in info.removed and record.uninstall_mark != known.uninstall_mark:
-        raise ClusterError("its mark for uninstall was changed during the run", hint="run again")
-    if name in info.removed and record.source_commit != known.source_commit:
-        raise ClusterError("another run found its definition in git meanwhile", hint="run again")
-    return record
+def finish_reconcile(addon: AddonContext, phase: Phase, code: Code, message: str) -> None:
+    """Write the final status.
 
-
-def _way_on(session: Session, record: Record) -> Beginning:
-    name = record.name
-    uninstalls = name in session.info.uninstalls
-    if name in session.info.removed and not uninstalls:
-        if reason := unreviewed_drop(session, name):
-            raise PlanError(reason, addon=name)
-        return Beginning(removed=True, reason="its definition left git")
-    _resume(session, record)
-    if uninstalls:
-        begin_uninstall(session, name)
-    else:
-        call_off_uninstall(session, name)
-    if session.rests(name):
-        return Beginning(suspended=True, reason=suspension(record))
-    if uninstalls:
-        return Beginning(uninstall=True, reason="its definition left git, and it is marked for uninstall")
-    return Beginning()
-
-
-def _resume(session: Session, record: Record) -> None:
-    """Give a definition that returned what its tombstone kept."""
-    if not record.fresh:
+    This function runs in the role's `rescue`, where a failure would stop all later add-ons. It therefore saves errors
+    in `AddonResult.finalize_error` instead of raising them.
+    """
+    with addon.edit_result() as result:
+        if phase == "Synced" and result.not_ready_message:
+            phase, code, message = "Error", Code.NOT_READY, result.not_ready_message
+        result.set_phase(phase, code, message)
+        result.pending = result.pending and phase != "Synced"
+    if not result.locked:
         return
-    namespace = session.info.options.state_namespace
-    kept = read_tombstone(session.caller, namespace, record.name)
-    if kept:
-        write_status(session, record.name, kept)
-        clear_tombstone(session.caller, namespace, record.name)
-
-
-def end(session: Session, name: str, phase: Phase, message: str) -> Outcome:
-    """Write how the add-on ended into its record. Never raises an ``AddonError``: see ``Outcome.unrecorded``."""
-    outcome = session.directory.outcome(name)
-    if phase == "Synced" and outcome.unready:
-        phase, message = "Error", outcome.unready
-    outcome.phase, outcome.message = phase, message
-    outcome.error = message if phase == "Error" else ""
-    if phase == "Synced":
-        outcome.pending = False
-    session.directory.save_outcome(outcome)
-    if not outcome.locked:
-        return outcome
     try:
-        with held(session, name):
-            changes = status_after(session, name, outcome)
-            if changes:
-                write_status(session, name, changes)
-            if changes.get("appliedSyncRequest"):
-                forget_approved_digest(session, name)
+        with hold_lock(addon):
+            completed_request = addon.resource.status.applied_sync_request
+            addon.update_status(build_final_status(addon, addon.load_result()))
+            if addon.resource.status.applied_sync_request not in (0, completed_request):
+                clear_approved_digest(addon)
     except AddonError as error:
-        _unrecorded(session, outcome, error)
-    return outcome
+        with addon.edit_result() as result:
+            result.set_finalize_error(error)
 
 
-def drop(session: Session, name: str) -> Outcome:
-    """Keep the inventory of what stays as a tombstone, and delete the record; also the last step of an uninstall.
-
-    :raises AddonError: when the lock was lost, or the cluster refuses.
-    """
-    with held(session, name):
-        message = finish_uninstall(session, name) if name in session.info.uninstalls else _leave_running(session, name)
-        record = session.record(name)
-        try:
-            session.caller.delete(f"{COLLECTION}/{name}", delete_options(record.uid, record.resource_version))
-        except ApiError as error:
-            if not error.not_found:
-                raise
-    outcome = session.directory.outcome(name)
-    outcome.dropped, outcome.pending, outcome.phase = True, False, ""
-    outcome.message = message
-    session.directory.save_outcome(outcome)
-    return outcome
+def remove_addon_resource(addon: AddonContext) -> None:
+    """Save the inventory of the remaining objects in a tombstone, and delete the Addon resource."""
+    with hold_lock(addon):
+        reason = finish_uninstall(addon) if addon.intent is Intent.UNINSTALL else _orphan(addon)
+        addon.store.delete(addon.name)
+    with addon.edit_result() as result:
+        result.resource_deleted, result.pending = True, False
+        result.set_reason("", reason)
 
 
-def _leave_running(session: Session, name: str) -> str:
-    record = session.record(name)
-    # A record that never got what its tombstone keeps has nothing to write over it.
-    if not record.fresh:
-        bury(session.caller, session.info.options.state_namespace, record)
-    return f"its definition left git: {len(record.inventory.entries)} objects keep running, the record is gone"
-
-
-def release(session: Session, name: str) -> Outcome:
-    """Give the lock back, if this run has it. Never raises an ``AddonError``."""
-    outcome = session.directory.outcome(name)
-    if outcome.locked:
-        try:
-            lock_of(session, name).release()
-        except AddonError as error:
-            _unrecorded(session, outcome, error)
-        outcome.locked = False
-        session.directory.save_outcome(outcome)
-    return outcome
-
-
-def _unrecorded(session: Session, outcome: Outcome, error: AddonError) -> None:
-    outcome.unrecorded = str(error.about(addon=outcome.name))
-    session.directory.save_outcome(outcome)
-
-
-# The end of a run that is interrupted: its records say so, its locks are given back, its folder goes.
-#
-# Nobody else does it: Ansible runs neither ``rescue`` nor ``always`` after a signal.
-
-
-def end_interrupted(path: str, reason: str) -> None:
-    """Give back what the run in this folder has, if the API server can be reached. Never raises an ``AddonError``.
-
-    :param reason: becomes the error of the add-on that was being converged.
-    """
+def clean_up_interrupted_run(path: str, message: str) -> None:
+    """Write the status, release the locks and remove the run directory. Ansible skips `always` after a signal."""
     try:
-        session = Session(path)
-        seconds = session.timeouts.interrupted_request
-        session.timeouts = replace(session.timeouts, read=seconds, retry_window=seconds)
-        for outcome in session.directory.outcomes():
-            if outcome.locked:
-                end(session, outcome.name, "Error", f"{reason}. Run again")
-                release(session, outcome.name)
-        session.directory.remove()
+        run = Run(path)
+        timeout = run.connection.timeouts.interrupted_request
+        run.connection.timeouts = replace(run.connection.timeouts, read=timeout, retry_window=timeout)
+        for addon in [run.get_addon(result.name) for result in run.directory.load_results() if result.locked]:
+            finish_reconcile(addon, "Error", Code.INTERRUPTED, f"{message}. Run the sync again")
+            release_lock(addon)
+        run.directory.remove()
     except AddonError:
-        # The next run takes over.
+        # The next run takes over the locks.
         return
+
+
+def _refresh_resource(addon: AddonContext) -> AddonResource:
+    """Read the Addon resource, and check that the decisions made at the start of the run still hold."""
+    before, resource = addon.resource, addon.store.refresh(addon.name)
+    if resource is None:
+        raise ClusterError("the Addon resource was deleted during the run", hint="run the sync again")
+    if resource.resource_version != before.resource_version:
+        # Another run may have installed CRDs.
+        addon.cluster.refresh_discovery()
+    cache_caller_identity(addon)
+    if addon.intent is Intent.REJECT:
+        raise addon.info.get_rejection(addon.name)
+    if addon.intent in REMOVED and resource.uninstall_request != before.uninstall_request:
+        raise ClusterError("the uninstall request changed during the run", hint="run the sync again")
+    if addon.intent in REMOVED and resource.source_commit != before.source_commit:
+        raise ClusterError("another run found the definition file in git again", hint="run the sync again")
+    return resource
+
+
+def _decide(addon: AddonContext, resource: AddonResource) -> ReconcileDecision:
+    if addon.intent is Intent.ORPHAN:
+        if reason := check_orphan_review(addon.connection.hash_key, resource, addon.directory.expected_plan):
+            raise PlanError(reason, addon=addon.name)
+        return ReconcileDecision("removed", Reason(Code.DEFINITION_REMOVED))
+    _restore_from_tombstone(addon)
+    if addon.intent is Intent.UNINSTALL:
+        begin_uninstall(addon)
+    else:
+        cancel_uninstall(addon)
+    if addon.is_suspended:
+        return ReconcileDecision("suspended", get_suspend_reason(resource))
+    if addon.intent is Intent.UNINSTALL:
+        return ReconcileDecision("uninstall", Reason(Code.UNINSTALLING))
+    return ReconcileDecision()
+
+
+def _restore_from_tombstone(addon: AddonContext) -> None:
+    client, namespace = addon.connection.caller_client, addon.info.options.state_namespace
+    if addon.resource.is_new and (status := read_tombstone(client, namespace, addon.resource)):
+        addon.update_status(status)
+        delete_tombstone(client, namespace, addon.name)
+
+
+def _orphan(addon: AddonContext) -> Reason:
+    resource = addon.resource
+    # A new resource has not been restored from its tombstone yet, and must not overwrite the tombstone.
+    if not resource.is_new:
+        write_tombstone(addon.connection.caller_client, addon.info.options.state_namespace, resource)
+    return Reason(Code.ORPHANED, objects=format_count(len(resource.inventory.entries), "object"))

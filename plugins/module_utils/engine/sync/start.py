@@ -1,7 +1,6 @@
-"""The first step: opens a run and makes the Addon records match the definition files at a commit.
+"""The first step of a run: read the definitions, connect to the cluster, and give each add-on an intent.
 
-A file that breaks a rule protects its add-on and stops nobody else. A record is never deleted here: what a removed
-file means is decided, and carried out, later in the run.
+An invalid definition affects only its own add-on. This step creates and updates Addon resources but never deletes one.
 """
 
 from __future__ import annotations
@@ -12,402 +11,281 @@ import os
 import platform
 import secrets
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
 
-from ...addon.definition import Definition, dependency_order
-from ...addon.resource import Record, record_manifest
-from ...addon.reviewed_plan import Expectation
-from ...common.cache import CacheFolder
-from ...common.errors import CacheError, CredentialError, DefinitionError, DocumentError, RepositoryError
-from ...common.liveness import mark_of
-from ...common.names import KEY_FIELD, KEY_SECRET, PREVIEWER_ROLE, RECORD_CRD, SOURCE_ANNOTATION
-from ...common.text import listed
-from ...k8s.api.auth import AccessOptions, Credential, resolve
+from ...addon.definition import AddonDefinition
+from ...addon.resource import AddonResource
+from ...addon.reviewed_plan import ExpectedPlan
+from ...common.cache import CacheDirectory
+from ...common.errors import CacheError, OptionError, PlanError, RepositoryError
+from ...common.names import ADDON_CRD_NAME, HMAC_KEY_FIELD, HMAC_KEY_SECRET, PREVIEWER_ROLE
+from ...common.process_liveness import build_process_identity
+from ...common.text import format_list
+from ...k8s.api.auth import ConnectionOptions, Credential, resolve_credentials
 from ...k8s.api.client import Client
-from ...k8s.api.discovery import Discovery, discover
+from ...k8s.api.discovery import fetch_discovery
 from ...k8s.api.errors import ApiError
-from ...tools.git.remote import fetch, is_url
+from ...tools.git.remote import fetch_revision, is_repository_url
 from ...tools.git.repository import Checkout
-from ..gates.approval import expect
-from ..rbac.impersonation import check_acting_account
-from ..run.context import save_credential
-from ..run.state_secrets import read_tombstone
-from ..run.store import apply_record, bootstrap_error, list_records
-from ..run.workspace import InvalidDefinition, RunDirectory, RunInfo, RunOptions, SourcedDefinition
-from ..uninstall.request import settle_uninstalls
-from .loader import DefinitionFiles, read_definition_files, refuse_other_folder, removed_addons
+from ..rbac.impersonation import check_impersonation
+from ..run.connection import save_credentials
+from ..run.store import build_bootstrap_error, list_addon_resources
+from ..run.workspace import REMOVED, Intent, RunDirectory, RunInfo, RunOptions
+from ..uninstall.request import resolve_uninstall_requests
+from .loader import DefinitionFiles, check_definitions_directory, find_removed_addons, load_definition_files
+from .resources import get_cluster_uid, load_tombstones, reject_cluster_mismatches, update_addon_resources
 
-# Which cluster a record is about: what was restored from a backup into another cluster must not act there.
-#
-# Its inventory names objects of the other cluster, and what carries the same names here may be somebody else's by now.
-
-
-_NAMESPACE = "/api/v1/namespaces/kube-system"
-
-
-def read_cluster(acting: Client, caller: Client) -> tuple[str, str]:
-    """The uid of the namespace that every cluster has and nobody makes anew.
-
-    When neither account may read it, it is empty, and the second text is a warning that says so.
-
-    :param acting: of the acting account, which is asked first.
-    :raises ApiError: the server refuses for another reason than a missing right, so that nobody knows.
-    """
-    warning = ""
-    for client in dict.fromkeys((acting, caller)):
-        try:
-            return str(client.get(_NAMESPACE).body["metadata"]["uid"]), ""
-        except ApiError as error:
-            if not error.forbidden:
-                raise
-            warning = (
-                "records that were restored from another cluster are not told from this one's, so what their add-ons "
-                f"change or delete may be somebody else's: {error.message}. "
-                "Grant `get` on namespace kube-system to have them refused"
-            )
-    return "", warning
-
-
-def from_elsewhere(records: Mapping[str, Record], cluster: str) -> dict[str, str]:
-    """Why add-ons must not be touched, by name: their records are about another cluster than this one."""
-    return {
-        name: (
-            "a sync may overwrite or delete what belongs to others here, since its record is about another cluster "
-            f"(uid of namespace kube-system: {record.cluster}, here it is {cluster}): was it restored or copied? "
-            f"If this cluster is to take it over, run: kubectl patch radd {name} --subresource status --type merge "
-            """-p '{"status":{"cluster":null}}'. """
-            "Or delete the record (and its tombstone): then what runs is an adoption"
-        )
-        for name, record in records.items()
-        if cluster and record.cluster and record.cluster != cluster
-    }
-
-
-_READS_ONLY = (
-    f"this preview only reads, since its user may not read the Secret {KEY_SECRET}, as whoever may write can: nothing "
-    "is dry-run, and what reading does not tell is unknown. For a full preview bind the user to the role "
-    f"{PREVIEWER_ROLE} and give addon_impersonate"
+_READ_ONLY_WARNING = (
+    f"this preview is read-only because the user cannot read Secret {HMAC_KEY_SECRET}. Objects that need a dry run are "
+    f"reported as unknown. For a full preview, bind the user to role {PREVIEWER_ROLE} and set addon_impersonate"
 )
 
 
 @dataclass(frozen=True, slots=True)
-class DefinitionsRequest:
-    """What a run is to work on: repository, folder of definitions, cluster, options.
+class RunRequest:
+    """The inputs of a run.
 
-    ``rehearse_uninstall`` names add-ons that a preview takes for marked and removed.
+    Attributes:
+        path: The definitions directory, relative to `repo`.
+        preview_uninstall: The add-ons to preview as if they were being uninstalled.
     """
 
     repo: str
     revision: str
     path: str
-    access: AccessOptions
+    access: ConnectionOptions
     options: RunOptions
-    check: bool
-    process: int
-    progress: Callable[[str], None]
-    expectation: Expectation | None = None
-    rehearse_uninstall: tuple[str, ...] = ()
+    check_mode: bool
+    pid: int
+    on_progress: Callable[[str], None]
+    reviewed_plan: ExpectedPlan | None = None
+    preview_uninstall: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
-class DefinitionsResult:
-    """The opened run.
+class StartedRun:
+    """The result of `start_run`.
 
-    ``written`` names the records that were (in check mode: would be) created or updated, ``ignored`` what is in the
-    folder of definition files and is none.
+    Attributes:
+        changed_resources: The Addon resources that were created or updated, or that would be in check mode.
+        ignored_files: The entries of the definitions directory that are not definition files.
     """
 
     directory: RunDirectory
     info: RunInfo
-    records: dict[str, Record]
-    written: list[str]
-    ignored: list[str]
+    resources: dict[str, AddonResource]
+    changed_resources: list[str]
+    ignored_files: list[str]
 
 
-def read_definitions(request: DefinitionsRequest) -> DefinitionsResult:
-    """Open a run.
+def start_run(request: RunRequest) -> StartedRun:
+    """Create the run directory and fill it for the later steps.
 
-    :raises RepositoryError: when the repository, its revision or the folder can't be read.
-    :raises ClusterError: when the cluster can't be used. :raises BootstrapError: when it is not prepared.
+    Raises:
+        OptionError: An option is invalid.
+        RepositoryError: The repository, revision or definitions directory cannot be read.
+        ClusterError: The API server is unusable.
+        BootstrapError: The cluster is not bootstrapped.
     """
     if not request.options.impersonate.isprintable():
-        raise CredentialError(
-            "is no name of an account", subject="addon_impersonate", hint="give system:serviceaccount:…"
-        )
-    if request.rehearse_uninstall and not request.check:
-        raise DefinitionError("is for check mode only", subject="addon_rehearse_uninstall", hint="add --check")
-    directory = RunDirectory.create(request.process)
+        hint = "use the form system:serviceaccount:NAMESPACE:NAME"
+        raise OptionError("the user name contains control characters", subject="addon_impersonate", hint=hint)
+    if request.preview_uninstall and not request.check_mode:
+        raise OptionError("this option requires check mode", subject="addon_preview_uninstall", hint="add --check")
+    directory = RunDirectory.create(request.pid)
     try:
-        warnings: list[str] = []
-        cache = _cache(request.options.cache, directory, warnings)
-        checkout = _checkout(request, cache)
-        files = read_definition_files(checkout, request.path)
-        credential = resolve(request.access)
-        request.options.cache = str(cache.path)
+        cache, warnings = _open_cache(request.options.cache_directory, directory)
+        checkout = _open_checkout(request, cache)
+        files = load_definition_files(checkout, request.path)
+        credential = resolve_credentials(request.access)
+        request.options.cache_directory = str(cache.path)
+        if not request.revision and (uncommitted := checkout.list_uncommitted_files()):
+            warnings.append(f"ignoring uncommitted changes: {format_list(uncommitted, 5)}")
         try:
-            return _open_run(request, checkout, files, credential, directory, warnings)
+            return _initialize_run(request, checkout, files, credential, directory, warnings)
         except ApiError as error:
-            # A refusal says what was refused; the words of a failing server name nothing, not even the server.
-            raise error.about(subject="" if error.is_final else credential.host) from error
+            # A rejection names its object, but a server error does not even name the server.
+            raise error.with_context(subject="" if error.is_permanent else credential.host) from None
     except BaseException:
         directory.remove()
         raise
 
 
-def _cache(wanted: str, directory: RunDirectory, warnings: list[str]) -> CacheFolder:
-    """The cache that was asked for, or the user's own; where there is no place for that, one that ends with the run."""
-    try:
-        return CacheFolder.open(wanted)
-    except CacheError as error:
-        if wanted:
-            raise
-        warnings.append(f"nothing is kept for the next run: {error}")
-        return CacheFolder.open(str(directory.path / "cache"))
+def require_reviewed_plan(directory: RunDirectory, info: RunInfo, reviewed_plan: ExpectedPlan) -> None:
+    """Restrict the run to a reviewed plan. Raise `PlanError` if the run's digests cannot be compared with it."""
+    if not info.comparable:
+        raise PlanError(
+            "cannot compare this preview with the reviewed plan because the cluster's hash key is unavailable",
+            hint=f"bootstrap the cluster, and run the preview as a user with role {PREVIEWER_ROLE}",
+        )
+    unknown = reviewed_plan.addons.keys() - {"", *info.select(Intent.SYNC, Intent.REJECT, *REMOVED)}
+    if unknown and not info.options.only:
+        info.warnings.append(
+            f"the reviewed plan has add-ons that are not in this run: {format_list(sorted(unknown), 5)}"
+        )
+    directory.save_expected_plan(reviewed_plan)
 
 
-def _checkout(request: DefinitionsRequest, cache: CacheFolder) -> Checkout:
-    if is_url(request.repo):
-        seconds = request.options.program_seconds
-        return fetch(request.repo, request.revision, cache, seconds, request.progress)
-    return Checkout.open(os.path.expandvars(request.repo), request.revision)
+def build_addon_facts(definition: AddonDefinition, resource: AddonResource) -> dict[str, object]:
+    """Return the facts about an add-on that a play can use in conditionals."""
+    return {
+        "phase": resource.phase,
+        "suspended": definition.suspend,
+        "paused": resource.paused,
+        "manual_sync": definition.manual_sync,
+        "adopt": definition.adopt,
+        "depends_on": list(definition.depends_on),
+    }
 
 
-def _open_run(
-    request: DefinitionsRequest,
+def _initialize_run(
+    request: RunRequest,
     checkout: Checkout,
     files: DefinitionFiles,
     credential: Credential,
     directory: RunDirectory,
     warnings: list[str],
-) -> DefinitionsResult:
-    options = request.options
-    login = directory.folder("credential")
-    client = Client(credential, workers=options.workers, files=login, timeouts=options.timeouts)
-    discovery = discover(client)
-    records = list_records(client)
-    key, hidden = _read_key(client, options.state_namespace, required=not request.check and records is not None)
-    if records is None and not request.check:
-        raise bootstrap_error(f"kind {RECORD_CRD}")
-    if key is None and not request.check:
-        raise bootstrap_error(f"Secret {options.state_namespace}/{KEY_SECRET}")
-    acting = client
-    if options.impersonate:
-        acting = Client(
-            credential, impersonate=options.impersonate, files=login, answered=True, timeouts=options.timeouts
-        )
-        check_acting_account(client, acting, options.state_namespace)
-    # Who may not even read the key has no rights to write either; asking for them would be a writing request itself.
-    reads_only = request.check and hidden and not options.impersonate
-    known = records or {}
-    files.refuse_unknown_dependencies()
-    order, cycles = dependency_order({name: sourced.definition for name, sourced in files.valid.items()})
-    for name, error in cycles.items():
-        files.refuse(name, f"{files.valid[name].file}: {error.message}")
-    order = [name for name in order if name in files.valid]
-    defined = files.valid.keys() | files.protected
-    refuse_other_folder(checkout, request.path, known, defined)
-    has_commit = _has_commit(request, checkout)
-    removed, doubts = removed_addons(checkout, request.path, known, defined, files.invalid, options.only, has_commit)
-    chosen = _chosen(options.only, [*order, *files.protected, *removed])
-    cluster, unknown_cluster = read_cluster(acting, client)
+) -> StartedRun:
+    options, cert_dir = request.options, directory.ensure_subdirectory("credential")
+    client = Client(credential, workers=options.workers, cert_dir=cert_dir, timeouts=options.timeouts)
+    discovery = fetch_discovery(client)
+    listed = list_addon_resources(client)
+    if listed is None and not request.check_mode:
+        raise build_bootstrap_error(f"CRD {ADDON_CRD_NAME}")
+    hash_key, is_key_forbidden = _read_hash_key(client, options.state_namespace, required=not request.check_mode)
+    target_client = _create_target_client(client, credential, cert_dir, options)
     info = RunInfo(
         run_id=secrets.token_hex(6),
         host=platform.node(),
-        user=_user(),
-        pid=request.process,
+        user=_get_user_name(),
+        pid=request.pid,
         started=time.time(),
         repository=str(checkout.root / checkout.prefix),
-        remote=request.repo if is_url(request.repo) else "",
+        remote=request.repo if is_repository_url(request.repo) else "",
         commit=checkout.commit,
         path=request.path,
         server=credential.host,
         context=credential.context,
         server_version=discovery.server_version,
-        check=request.check,
-        comparable=key is not None,
-        record_kind_served=records is not None,
+        check_mode=request.check_mode,
+        comparable=hash_key is not None,
+        addon_crd_installed=listed is not None,
         options=options,
-        order=[name for name in order if name in chosen],
-        others=[name for name in order if name not in chosen],
-        invalid=[item for item in files.invalid if item.name in chosen or not item.name],
-        removed=[name for name in removed if name in chosen],
-        reads_only=reads_only,
-        warnings=[
-            *([_READS_ONLY] if reads_only else []),
-            *warnings,
-            *filter(None, [checkout.news]),
-            *_uncommitted(checkout, request.revision),
-            *doubts,
-            *filter(None, [unknown_cluster]),
-        ],
-        process=mark_of(request.process, directory.path),
-        cluster=cluster,
+        # Every user with write access can read the key. An access review is not an option, because it is a POST.
+        read_only=is_key_forbidden and not options.impersonate,
+        process_identity=build_process_identity(request.pid, directory.path),
     )
-    if request.expectation:
-        expect(directory, info, request.expectation)
-    _refuse_from_elsewhere(info, known)
-    written = _write_records(client, checkout, files, info, known)
-    _recall(client, info, known)
-    _refuse_from_elsewhere(info, known)
-    for sourced in settle_uninstalls(checkout, info, known, files.valid, request.rehearse_uninstall):
-        directory.save_definition(sourced)
-    _save(directory, info, files, known, discovery)
-    save_credential(directory, credential, request.access, key or secrets.token_bytes(32))
-    return DefinitionsResult(directory, info, known, written, files.ignored)
+    info.warnings = [_READ_ONLY_WARNING, *warnings] if info.read_only else warnings
+    resources = listed or {}
+    _assign_intents(request, checkout, files, info, resources)
+    info.cluster_id, warning = get_cluster_uid(target_client, client)
+    info.warnings += filter(None, [warning])
+    if request.reviewed_plan:
+        require_reviewed_plan(directory, info, request.reviewed_plan)
+
+    reject_cluster_mismatches(info, resources)
+    changed = update_addon_resources(client, checkout, info, files.valid, resources)
+    load_tombstones(client, info, resources)
+    # A tombstone can come from another cluster too.
+    reject_cluster_mismatches(info, resources)
+    uninstalls = resolve_uninstall_requests(checkout, info, resources, files.valid, request.preview_uninstall)
+
+    for definition_file in (*uninstalls, *files.valid.values()):
+        directory.save_definition(definition_file)
+    directory.save_addon_resources(resources)
+    directory.write_json("discovery.json", discovery.to_json())
+    directory.save_info(info)
+    save_credentials(directory, credential, request.access, hash_key or secrets.token_bytes(32))
+    return StartedRun(directory, info, resources, changed, files.ignored)
 
 
-def _user() -> str:
-    """Who runs this; in a container the account may have a number only."""
+def _assign_intents(
+    request: RunRequest, checkout: Checkout, files: DefinitionFiles, info: RunInfo, resources: dict[str, AddonResource]
+) -> None:
+    """Set the initial intents. An invalid or removed add-on gets an intent only if it is selected."""
+    order, only = files.resolve_dependencies(), request.options.only
+    check_definitions_directory(checkout, request.path, resources, files.names)
+    removed, warnings = find_removed_addons(
+        checkout, request.path, resources, files.names, files.invalid, only, partial(_has_commit, request, checkout)
+    )
+    info.warnings += warnings
+    known = {*files.names, *removed}
+    if unknown := [name for name in only if name not in known]:
+        raise OptionError(f"unknown add-on {', '.join(unknown)}", subject="addon_only", hint="check the name")
+    selected = set(only) or known
+    info.intents = {name: Intent.SYNC if name in selected else Intent.EXCLUDE for name in order}
+    info.intents |= {name: Intent.ORPHAN for name in removed if name in selected}
+    for invalid in files.invalid:
+        if invalid.name in selected or not invalid.name:
+            info.reject(invalid)
+
+
+def _open_cache(path: str, directory: RunDirectory) -> tuple[CacheDirectory, list[str]]:
+    """Return the cache and any warnings. If the default location is unusable, fall back to the run directory."""
+    try:
+        return CacheDirectory.open(path), []
+    except CacheError as error:
+        if path:
+            raise
+        return CacheDirectory.open(str(directory.path / "cache")), [f"using a temporary cache: {error}"]
+
+
+def _open_checkout(request: RunRequest, cache: CacheDirectory) -> Checkout:
+    if not is_repository_url(request.repo):
+        return Checkout.open(os.path.expandvars(request.repo), request.revision)
+    return fetch_revision(request.repo, request.revision, cache, request.options.command_timeout, request.on_progress)
+
+
+def _has_commit(request: RunRequest, checkout: Checkout, commit: str) -> bool:
+    """Return False if the repository does not have the commit. For a shallow local clone, always return True."""
+    if not is_repository_url(request.repo):
+        return checkout.is_shallow or checkout.has_commit(commit)
+    # The cached clone has only the commits that were fetched, so ask the remote.
+    cache = CacheDirectory.open(request.options.cache_directory)
+    try:
+        fetch_revision(request.repo, commit, cache, request.options.command_timeout, request.on_progress)
+    except RepositoryError:
+        return False
+    return True
+
+
+def _create_target_client(caller: Client, credential: Credential, cert_dir: Path, options: RunOptions) -> Client:
+    if not options.impersonate:
+        return caller
+    target = Client(
+        credential, impersonate=options.impersonate, cert_dir=cert_dir, has_responded=True, timeouts=options.timeouts
+    )
+    check_impersonation(caller, target, options.state_namespace)
+    return target
+
+
+def _read_hash_key(client: Client, namespace: str, *, required: bool) -> tuple[bytes | None, bool]:
+    """Read the cluster's hash key.
+
+    Returns:
+        The key (None if it is unavailable), and a flag that is True if the read was forbidden.
+    """
+    try:
+        data = client.get(f"/api/v1/namespaces/{namespace}/secrets/{HMAC_KEY_SECRET}").body.get("data") or {}
+    except ApiError as error:
+        if error.is_forbidden and not required:
+            return None, True
+        if error.status != 404:
+            raise
+        data = {}
+    if data.get(HMAC_KEY_FIELD):
+        return base64.b64decode(data[HMAC_KEY_FIELD]), False
+    if required:
+        raise build_bootstrap_error(f"Secret {namespace}/{HMAC_KEY_SECRET}")
+    return None, False
+
+
+def _get_user_name() -> str:
     try:
         return getpass.getuser()
     except (KeyError, OSError):
+        # Containers often run with a UID that is not in /etc/passwd.
         return f"uid {os.getuid()}"
-
-
-def _save(
-    directory: RunDirectory, info: RunInfo, files: DefinitionFiles, records: dict[str, Record], discovery: Discovery
-) -> None:
-    for sourced in files.valid.values():
-        directory.save_definition(sourced)
-    directory.save_records(records)
-    directory.write_json("discovery.json", discovery.to_json())
-    directory.save_info(info)
-
-
-def _has_commit(request: DefinitionsRequest, checkout: Checkout) -> Callable[[str], bool]:
-    """Whether the repository has a commit; a clone without its older commits is believed to have it."""
-
-    def of_remote(commit: str) -> bool:
-        """The clone holds what was fetched, so the remote is asked."""
-        options = request.options
-        try:
-            fetch(request.repo, commit, CacheFolder.open(options.cache), options.program_seconds, request.progress)
-        except RepositoryError:
-            return False
-        return True
-
-    return of_remote if is_url(request.repo) else lambda commit: checkout.shallow or checkout.has_commit(commit)
-
-
-def _uncommitted(checkout: Checkout, revision: str) -> list[str]:
-    changed = checkout.uncommitted() if not revision else []
-    if not changed:
-        return []
-    return [f"uncommitted changes are not part of this run: {listed(changed, 5)}"]
-
-
-# Records
-
-
-def _chosen(only: list[str], names: Iterable[str]) -> set[str]:
-    known = set(names)
-    unknown = [name for name in only if name not in known]
-    if unknown:
-        raise DefinitionError(
-            f"no definition file or record names {', '.join(unknown)}", subject="addon_only", hint="correct the name"
-        )
-    return set(only) or known
-
-
-def _write_records(
-    client: Client, checkout: Checkout, files: DefinitionFiles, info: RunInfo, records: dict[str, Record]
-) -> list[str]:
-    """Create and update the records of this run; ``records`` is brought up to date."""
-    written = []
-    for name in list(info.order):
-        sourced, record = files.valid[name], records.get(name)
-        spec = sourced.definition.to_spec()
-        source = _source(checkout, sourced, record)
-        if (
-            record
-            and record.from_git
-            and _same_spec(record, spec)
-            and record.annotations.get(SOURCE_ANNOTATION) == source
-            and record.source_blob == sourced.blob
-        ):
-            continue
-        written.append(name)
-        if info.check:
-            continue
-        try:
-            records[name] = apply_record(client, record_manifest(name, spec, source, sourced.blob))
-        except ApiError as error:
-            if error.status == 403:
-                raise
-            if not (error.is_final or error.webhook_unavailable):
-                # The server failed, not the file. A webhook that is down stops no run: another add-on may mend it.
-                raise error.about(addon=name) from error
-            info.order.remove(name)
-            info.invalid.append(InvalidDefinition(sourced.file, name, f"{sourced.file}: {error.message}"))
-    return written
-
-
-def _same_spec(record: Record, spec: dict[str, object]) -> bool:
-    return {name: value for name, value in record.spec.items() if name != "syncRequest"} == spec
-
-
-def _source(checkout: Checkout, sourced: SourcedDefinition, record: Record | None) -> str:
-    """``file@commit`` with the commit at which this blob was first seen: it moves only when the blob changes."""
-    if record and record.source_file == sourced.file and record.source_commit:
-        blob = checkout.object_id(record.source_commit, sourced.file)
-        # A shallow clone may lack the old commit: then an equal spec is all that can be known.
-        if blob == sourced.blob or (blob is None and _same_spec(record, sourced.definition.to_spec())):
-            return record.annotations[SOURCE_ANNOTATION]
-    return f"{sourced.file}@{checkout.commit}"
-
-
-def _recall(client: Client, info: RunInfo, records: dict[str, Record]) -> None:
-    """Plan add-ons that return with what their tombstones kept; their records get it under the lock."""
-    hidden = []
-    for name in [*info.order, *(name for name in info.removed if records[name].uninstall_mark)]:
-        record = records.setdefault(name, Record(name))
-        if not record.fresh:
-            continue
-        try:
-            record.status |= read_tombstone(client, info.options.state_namespace, name) or {}
-        except ApiError as error:
-            if not (error.forbidden and info.check):
-                raise
-            hidden.append(name)
-        except DocumentError as error:
-            (info.order if name in info.order else info.removed).remove(name)
-            info.invalid.append(InvalidDefinition("", name, str(error)))
-    if hidden:
-        info.warnings.append(
-            f"tombstones of {listed(hidden, 3)} may not be read: if they were here before, a sync goes on from them"
-        )
-
-
-def _refuse_from_elsewhere(info: RunInfo, records: dict[str, Record]) -> None:
-    """Leave alone the add-ons of this run whose records were made for another cluster, those that left git included."""
-    mine = [name for name in (*info.order, *info.removed) if name in records]
-    reasons = from_elsewhere({name: records[name] for name in mine}, info.cluster)
-    for name, reason in reasons.items():
-        info.invalid.append(InvalidDefinition("", name, reason))
-    info.order[:] = [name for name in info.order if name not in reasons]
-    info.removed[:] = [name for name in info.removed if name not in reasons]
-
-
-def _read_key(client: Client, namespace: str, *, required: bool) -> tuple[bytes | None, bool]:
-    """The cluster's hash key; ``None`` when it is absent, or may not be read in a preview, which is then said."""
-    path = f"/api/v1/namespaces/{namespace}/secrets/{KEY_SECRET}"
-    try:
-        data = client.get(path).body.get("data") or {}
-    except ApiError as error:
-        if error.status == 404 or (error.forbidden and not required):
-            return None, error.forbidden
-        raise
-    return (base64.b64decode(data[KEY_FIELD]) if data.get(KEY_FIELD) else None), False
-
-
-def facts_of_record(definition: Definition, record: Record) -> dict[str, object]:
-    """What conditionals of a play may want to know of an add-on."""
-    return {
-        "phase": record.phase,
-        "suspended": definition.suspend,
-        "paused": record.paused,
-        "manual_sync": definition.manual_sync,
-        "adopt": definition.adopt,
-        "depends_on": list(definition.depends_on),
-    }

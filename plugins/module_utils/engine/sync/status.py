@@ -1,147 +1,148 @@
-"""What a record's status becomes after a run: phase, conditions, inventory, preview, history, facts for later runs."""
+"""Build the status that an Addon resource gets at the end of a reconcile."""
 
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from typing import Any
 
-from ...addon.plan import APPLIES, Plan
-from ...addon.resource import Record
-from ...addon.result import Outcome
-from ...common.codec import timestamp
+from ...addon.operation import Approval
+from ...addon.plan import APPLY_ACTIONS, Plan, PlanItem
+from ...addon.result import AddonResult
+from ...addon.status import MAX_MESSAGE_LENGTH, AddonStatus, Condition
+from ...common.codec import now_timestamp
 from ...common.errors import ClusterError
-from ..drift.fingerprints import latest_versions
-from ..drift.mutators import read_world
-from ..plan.inventory import inventory_after
-from ..prune.pruner import prunable
-from ..report.model import bounded, most_important, pending_items
-from ..run.context import Session
-from ..run.history import history_after
+from ..drift.fingerprints import refresh_resource_versions
+from ..drift.mutators import compute_mutators_hash
+from ..plan.inventory import build_next_inventory
+from ..prune.pruner import list_prune_candidates
+from ..report.model import get_pending_items, select_top_items, truncate_lines
+from ..run.context import AddonContext
+from ..run.history import build_history_at_end
 
-_PREVIEW_ITEMS = 100
-_PREVIEW_DIFF_CHARACTERS = 3000
-_PREVIEW_FIELDS = 10
-_PREVIEW_BYTES = 250_000
-MESSAGE_CHARACTERS = 2000
+_MAX_CONDITION_MESSAGE_LENGTH = 200
+_MAX_PREVIEW_ITEMS = 100
+_MAX_PREVIEW_DIFF_LENGTH = 3000
+_MAX_PREVIEW_FIELDS = 10
+_MAX_PREVIEW_BYTES = 250_000
 
 
-def status_after(session: Session, name: str, outcome: Outcome) -> dict[str, Any]:
-    """The fields of the status that change, empty when the record says all of it already.
-
-    ``lastSynced`` and the conditions' times move only with something else: a run without news writes nothing.
-    """
-    record = session.record(name)
-    plan = session.directory.plan(name)
-    now = timestamp()
-    status: dict[str, Any] = {
-        "phase": outcome.phase,
-        "message": outcome.message[:MESSAGE_CHARACTERS],
-        "observedGeneration": record.generation,
-        "conditions": _conditions(record, plan, outcome, now),
-    }
+def build_final_status(addon: AddonContext, result: AddonResult) -> AddonStatus:
+    """Return the new status. Timestamps change only with another field, so that an idle run writes nothing."""
+    old, plan, now = addon.resource.status, addon.directory.load_plan(addon.name), now_timestamp()
+    status = replace(
+        old,
+        phase=result.phase or None,
+        message=result.message[:MAX_MESSAGE_LENGTH],
+        observed_generation=addon.resource.generation,
+        conditions=_build_conditions(old, plan, result, now),
+    )
     if plan:
-        status |= _planned(session, record, plan, outcome)
-    changes = {field: value for field, value in status.items() if record.status.get(field) != value}
-    history = history_after(session, outcome, news=bool(changes.keys() & {"phase", "message", "appliedHash"}))
-    if history != record.history:
-        changes["history"] = history
-    return {**changes, "lastSynced": now} if changes else {}
+        status = _record_plan(addon, status, plan, result)
+    changed = (status.phase, status.message, status.applied_hash) != (old.phase, old.message, old.applied_hash)
+    status = replace(status, history=build_history_at_end(addon, plan, result, status_changed=changed))
+    # The stored status is redacted, so compare it with the redacted form.
+    return old if addon.redact(status.to_json()) == old.to_json() else replace(status, last_synced=now)
 
 
-def _planned(session: Session, record: Record, plan: Plan, outcome: Outcome) -> dict[str, Any]:
-    bundle = session.directory.bundle(plan.name)
-    status: dict[str, Any] = {}
-    touched = outcome.inventory_ahead or outcome.phase == "Synced"
-    if touched:
-        inventory = inventory_after(record.inventory, plan, outcome)
-        status["objects"] = latest_versions(session, inventory, outcome).to_status()
-    status["preview"] = _preview(plan) if outcome.phase != "Synced" else {"counts": {}, "digest": ""}
-    if outcome.phase == "Synced" and bundle:
-        status |= {
-            "revision": bundle.revision,
-            "renderKey": bundle.render_key,
-            "appliedHash": bundle.digest,
-            "operation": None,
-            # Only the first other render after an operation is put down to the chart seeing what it installed.
-            "sourceKey": bundle.source_key if bundle.source_key and _may_settle(record, plan) else None,
-            # Not the record's: a request that came while this sync ran is for the next one.
-            "appliedSyncRequest": plan.sync_request,
-            # Used up. Its digest stays, so that the same job run again finds its work done.
-            "approval": {"digest": record.approval.digest} if record.approval.digest else None,
-            "installKey": bundle.install_key if bundle.stays_install else None,
-            "adopted": bool(record.status.get("adopted")) or outcome.count("adopt") > 0,
-        }
-    if outcome.changed:
-        status["world"] = _world(session)
-    return status
+def _record_plan(addon: AddonContext, status: AddonStatus, plan: Plan, result: AddonResult) -> AddonStatus:
+    bundle, is_synced = addon.bundle, result.phase == "Synced"
+    status = replace(status, preview={"counts": {}, "digest": ""} if is_synced else _build_preview(plan))
+    if result.write_ahead_done or is_synced:
+        inventory = build_next_inventory(addon.resource.inventory, plan, result)
+        if result.applied:
+            inventory = refresh_resource_versions(addon.cluster, addon.connection.hash_key, inventory, result)
+        status = replace(status, objects=inventory.to_status())
+    if is_synced and bundle:
+        # A chart can render differently after its objects exist. Only the first such change is not an upgrade.
+        awaits_second_render = bool(status.source_key) and status.applied_hash == plan.bundle_digest
+        status = replace(
+            status,
+            revision=bundle.revision,
+            render_key=bundle.render_key,
+            applied_hash=bundle.digest,
+            source_key=bundle.source_key if plan.hooks.operation or awaits_second_render else "",
+            install_key=bundle.install_key if bundle.render_as_install else "",
+            operation=None,
+            applied_sync_request=plan.gate.sync_request,
+            # The approval cannot be used again. Its digest stays, so that repeating the same job succeeds.
+            approval=Approval(status.approval.digest),
+            adopted=status.adopted or result.count_applied("adopt") > 0,
+        )
+    return replace(status, mutators_hash=_hash_mutators(addon)) if result.changed else status
 
 
-def _may_settle(record: Record, plan: Plan) -> bool:
-    waiting = "sourceKey" in record.status and record.status.get("appliedHash") == plan.bundle_digest
-    return bool(plan.hooks.operation) or waiting
-
-
-def _world(session: Session) -> str | None:
+def _hash_mutators(addon: AddonContext) -> str:
     try:
-        return read_world(session.acting, session.discovery, session.key)
+        return compute_mutators_hash(addon.cluster.client, addon.cluster.discovery, addon.connection.hash_key) or ""
     except ClusterError:
-        return None
+        return ""
 
 
-def _conditions(record: Record, plan: Plan | None, outcome: Outcome, now: str) -> list[dict[str, Any]]:
-    """``Synced``, ``Healthy`` and ``Ready`` (both), in the form that ``kubectl wait`` reads."""
-    synced = {"Synced": "True", "Suspended": record.condition("Synced") or "Unknown"}.get(outcome.phase, "False")
-    # Carried out to the end and then not ready in time: what runs is what git says, it only does not run well.
-    if outcome.phase == "Error" and outcome.healthy is False and _all_carried_out(plan, outcome):
+def _build_conditions(old: AddonStatus, plan: Plan | None, result: AddonResult, now: str) -> list[Condition]:
+    """Return the Synced, Healthy and Ready conditions, followed by the conditions that other clients set."""
+    synced = {"Synced": "True", "Suspended": old.get_condition_status("Synced")}.get(result.phase, "False")
+    if result.phase == "Error" and result.healthy is False and _is_fully_applied(plan, result):
         synced = "True"
-    healthy = {True: "True", False: "False", None: record.condition("Healthy") or "Unknown"}[outcome.healthy]
-    both = "True" if (synced, healthy) == ("True", "True") else "False"
-    known = {condition["type"]: condition for condition in record.status.get("conditions") or []}
+    healthy = old.get_condition_status("Healthy") if result.healthy is None else str(result.healthy)
+    states = {"Synced": synced, "Healthy": healthy, "Ready": str(synced == healthy == "True")}
+    previous = {condition["type"]: condition for condition in old.conditions}
     conditions = []
-    for kind, state in (("Synced", synced), ("Healthy", healthy), ("Ready", both)):
-        before = known.get(kind) or {}
-        since = before.get("lastTransitionTime", now) if before.get("status") == state else now
-        condition = {"type": kind, "status": state, "reason": outcome.phase, "lastTransitionTime": since}
-        condition["message"] = outcome.message[:200] if state != "True" else ""
-        conditions.append(condition)
-    ours = {condition["type"] for condition in conditions}
-    return [*conditions, *(condition for kind, condition in known.items() if kind not in ours)]
+    for kind, state in states.items():
+        before = previous.pop(kind, None)
+        conditions.append(
+            Condition(
+                type=kind,
+                status=state,
+                reason=str(result.code or result.phase),
+                message="" if state == "True" else result.message[:_MAX_CONDITION_MESSAGE_LENGTH],
+                lastTransitionTime=before.get("lastTransitionTime", now)
+                if before and before["status"] == state
+                else now,
+            )
+        )
+    return [*conditions, *previous.values()]
 
 
-def _all_carried_out(plan: Plan | None, outcome: Outcome) -> bool:
-    if outcome.planned.get("blocked"):
+def _is_fully_applied(plan: Plan | None, result: AddonResult) -> bool:
+    if result.planned_counts.get("blocked"):
         return False
-    wanted = sum(outcome.planned.get(action, 0) for action in APPLIES)
-    leaving = {item.key for item in prunable(plan, outcome)} if plan else set()
-    leaving |= {item.key for item in outcome.pruned}
-    return len(outcome.applied) >= wanted and leaving <= set(outcome.gone)
+    planned = sum(result.planned_counts.get(action, 0) for action in APPLY_ACTIONS)
+    stale = {*result.pruned, *(item.key for item in (list_prune_candidates(plan, result) if plan else []))}
+    return len(result.applied) >= planned and stale <= set(result.missing_objects)
 
 
-def _preview(plan: Plan) -> dict[str, Any]:
-    """What a sync would do, bounded: the 100 items that matter most, diffs of 3000 characters, all of it 250 kB."""
-    pending = pending_items(plan)
-    items: list[dict[str, Any]] = []
+def _build_preview(plan: Plan) -> dict[str, Any]:
+    """Describe the most important pending changes within the size limits of a status."""
+    pending = get_pending_items(plan)
+    entries: list[dict[str, Any]] = []
     size = 0
-    for item in most_important(pending, _PREVIEW_ITEMS):
-        diff = item.unified(limit_characters=_PREVIEW_DIFF_CHARACTERS)
-        entry: dict[str, Any] = {"object": str(item.key), "action": item.deed, "verdict": item.verdict}
-        if item.reason:
-            entry["reason"] = item.reason[:MESSAGE_CHARACTERS]
-        fields = {
-            "takesOver": [f"{one.field} from {one.manager}" for one in item.takes_over],
-            "yields": [f"{one.field} to {one.manager or 'nobody'}: {one.reason}" for one in item.yields],
-            "absorbs": item.absorbs,
-            "removes": item.removes,
-            "repairs": [one.title for one in item.repairs],
-        }
-        entry |= {name: bounded(texts, _PREVIEW_FIELDS) for name, texts in fields.items() if texts}
-        if diff:
-            entry["diff"] = diff
+    for entry in map(_build_preview_entry, select_top_items(pending, _MAX_PREVIEW_ITEMS)):
         size += len(json.dumps(entry))
-        if size > _PREVIEW_BYTES:
+        if size > _MAX_PREVIEW_BYTES:
             break
-        items.append(entry)
-    preview: dict[str, Any] = {"counts": plan.counts(), "digest": plan.digest, "items": items}
-    if len(items) < len(pending):
-        preview["cut"] = f"{len(pending) - len(items)} more objects"
-    return preview
+        entries.append(entry)
+    preview = {"counts": plan.count_by_action(), "digest": plan.digest, "items": entries}
+    omitted = len(pending) - len(entries)
+    return preview | {"truncated": f"{omitted} more objects"} if omitted else preview
+
+
+def _build_preview_entry(item: PlanItem) -> dict[str, Any]:
+    ownership = item.ownership
+    fields = {
+        "takesOver": [f"{taken.field} from {taken.manager}" for taken in ownership.takeovers],
+        "ignoredFields": [f"{ignored.field}: {ignored.reason}" for ignored in ownership.ignored_fields],
+        "migratedManagers": ownership.migrated_managers,
+        "removedFields": ownership.removed_fields,
+        "repairs": [repair.description for repair in ownership.repairs],
+    }
+    entry = {
+        "object": str(item.key),
+        "action": item.action_label,
+        "verdict": item.verdict,
+        "reason": str(item.code or ""),
+        "message": item.message[:MAX_MESSAGE_LENGTH],
+        **{name: truncate_lines(lines, _MAX_PREVIEW_FIELDS) for name, lines in fields.items()},
+        "diff": item.format_diff(max_characters=_MAX_PREVIEW_DIFF_LENGTH),
+    }
+    return {name: value for name, value in entry.items() if value}

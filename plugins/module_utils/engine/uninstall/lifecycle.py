@@ -1,120 +1,138 @@
-"""What sets an uninstall apart from a sync: where its bundle comes from, and what the record says on the way.
+"""The steps in which an uninstall differs from a sync: its bundle, and the status at its start and end.
 
-Everything between is a sync's: a plan that prunes the whole inventory, hooks, deletion. ``status.uninstall`` is
-``begun`` before the first hook and ``done`` after the last, so that a run may be killed anywhere.
+`status.uninstall` is `started` before the first hook and `done` after the last, so that a later run can resume.
 """
 
 from __future__ import annotations
 
-from typing import Any
+from dataclasses import replace
 
 from ...addon.bundle import Bundle
 from ...addon.plan import Plan
-from ...addon.resource import Record
-from ...addon.result import Outcome
+from ...addon.resource import AddonResource
+from ...addon.result import AddonResult
+from ...addon.status import AddonStatus
 from ...common.errors import PlanError
 from ...common.names import UNINSTALL_ANNOTATION
-from ...common.text import counted
+from ...common.reasons import Code, Reason
+from ...common.text import format_count
 from ...k8s.api.errors import ApiError
-from ..plan.inventory import inventory_after
-from ..run.applied_revision import AppliedVersion, applied_secret, read_applied_version
-from ..run.context import Session
-from ..run.history import history_after_uninstall
-from ..run.state_secrets import bury, clear_tombstone
-from ..run.store import annotate_record, write_status
-from .report import hook_leftovers
-
-_LASTING = frozenset({"cluster", "phase", "message", "hookRuns", "approval"})
-"""Fields of the status that an uninstall leaves as they are. Without the others, the next sync is an install."""
+from ..plan.inventory import build_next_inventory
+from ..run.applied_revision import AppliedRevision, get_applied_revision_secret, read_applied_revision
+from ..run.context import AddonContext
+from ..run.history import build_history_after_uninstall
+from ..run.state_secrets import delete_tombstone, write_tombstone
+from .report import list_leftover_hook_objects
 
 
-def uninstall_bundle(session: Session, name: str) -> Bundle:
-    """No objects, and the delete hooks of the applied version; ``incomplete`` says why these are not known.
+def build_uninstall_bundle(addon: AddonContext) -> Bundle:
+    """Return a bundle with no objects and with the delete hooks of the applied revision.
 
-    :raises ApiError: the server refuses to tell them.
+    If the add-on may have delete hooks that cannot be read, `incomplete_reason` is set.
     """
-    record = session.record(name)
-    version, lost = _applied(session, name)
-    skipped = session.directory.definition(name).definition.skip_hooks
-    unguarded = skipped or record.has_delete_hooks is False or (record.fresh and not record.has_delete_hooks)
-    warnings = [f"{lost}: the uninstall goes by its record alone"] if lost and unguarded and not record.fresh else []
-    if unmaskable := version.footprint.unmaskable:
-        warnings.append(f"neither content nor log of its delete hooks is shown: {unmaskable}")
+    resource, has_hooks = addon.resource, addon.resource.status.delete_hooks
+    revision, problem = _read_revision(addon)
+    needs_no_hooks = addon.definition.skip_hooks or has_hooks is False or (resource.is_new and not has_hooks)
+    warnings = []
+    if problem and needs_no_hooks and not resource.is_new:
+        warnings.append(f"{problem}, so the uninstall uses only the inventory in the Addon resource")
+    if reason := revision.footprint.unredactable_reason:
+        warnings.append(f"the manifests and logs of the delete hooks are hidden: {reason}")
     return Bundle(
-        name=name,
-        source_kind=version.source_kind,
-        commit=version.commit,
-        revision=version.revision,
-        digest=version.digest,
+        name=addon.name,
+        source_kind=revision.source_kind,
+        commit=revision.commit,
+        revision=revision.revision,
+        digest=revision.digest,
         render_key="",
-        hooks=version.due_hooks(record),
+        hooks=revision.get_pending_delete_hooks(resource),
         warnings=warnings,
-        record_version=record.resource_version,
-        incomplete="" if unguarded else lost,
-        footprint=version.footprint,
+        addon_resource_version=resource.resource_version,
+        incomplete_reason="" if needs_no_hooks else problem,
+        footprint=revision.footprint,
     )
 
 
-def _applied(session: Session, name: str) -> tuple[AppliedVersion, str]:
-    """The applied version; an empty one and why, when there is none to go by."""
-    nothing, secret = AppliedVersion(digest=""), applied_secret(session, name)
-    if session.record(name).uninstall_stage == "done":
-        return nothing, ""
-    try:
-        version = read_applied_version(session, name)
-    except ApiError as error:
-        if not (error.forbidden and session.info.check):
-            raise
-        return nothing, f"{secret} may not be read by this preview"
-    return (version, "") if version else (nothing, f"{secret} is missing or damaged")
+def begin_uninstall(addon: AddonContext) -> None:
+    """Record that the uninstall has started. The caller holds the lock."""
+    if addon.info.check_mode:
+        # With `addon_preview_uninstall`, the add-on may have no uninstall request.
+        raise PlanError("a run that started in check mode can only preview an uninstall", addon=addon.name)
+    status = addon.resource.status
+    if not status.uninstall:
+        addon.update_status(
+            replace(status, uninstall="started", phase="Pending", message=str(Reason(Code.UNINSTALLING)))
+        )
 
 
-def begin_uninstall(session: Session, name: str) -> None:
-    """Write down that the mark is being used. The lock is held. :raises PlanError: there may be no mark."""
-    if session.info.check:
-        raise PlanError("a run that was opened in check mode only rehearses an uninstall", addon=name)
-    if not session.record(name).uninstall_stage:
-        write_status(session, name, {"uninstall": "begun", "phase": "Pending", "message": "is being uninstalled"})
-
-
-def call_off_uninstall(session: Session, name: str) -> None:
-    """For a definition that is back: its mark is used up, and the next uninstall runs every hook again."""
-    record = session.record(name)
-    if not record.uninstall_stage:
+def cancel_uninstall(addon: AddonContext) -> None:
+    """Discard a started uninstall and its request, because the definition is back in git."""
+    resource = addon.resource
+    if not resource.status.uninstall:
         return
-    if record.uninstall_mark:
-        session.keep_record(annotate_record(session.caller, name, {UNINSTALL_ANNOTATION: None}))
-    changes: dict[str, Any] = {"uninstall": None}
-    if record.operation and record.operation.kind == "delete":
-        changes["operation"] = None
-    write_status(session, name, changes)
+    if resource.uninstall_request:
+        addon.store.annotate(addon.name, {UNINSTALL_ANNOTATION: None})
+    status = replace(addon.resource.status, uninstall="")
+    # The next uninstall must run all delete hooks again.
+    is_deleting = resource.operation and resource.operation.kind == "delete"
+    addon.update_status(replace(status, operation=None) if is_deleting else status)
 
 
-def finish_uninstall(session: Session, name: str) -> str:
-    """Forget all of the add-on but what it leaves behind, up to its record; returns what is to be said of it.
+def finish_uninstall(addon: AddonContext) -> Reason:
+    """Remove the add-on's state, except for a tombstone with the kept objects. The caller deletes the Addon resource.
 
-    :raises PlanError: the plan was not carried out. :raises ApiError: the server refuses.
+    Raises:
+        PlanError: The delete hooks or the deletions have not finished.
     """
-    directory, record = session.directory, session.record(name)
-    plan, bundle, outcome = directory.plan(name), directory.bundle(name), directory.outcome(name)
-    if not (plan and plan.uninstall and bundle) or not _is_carried_out(plan, record, outcome):
-        raise PlanError("is not uninstalled yet", addon=name, hint="call addon_hooks and addon_prune first")
-    plan.uninstall.leftovers = hook_leftovers(session, bundle)
-    directory.save_plan(plan)
-    kept = inventory_after(record.inventory, plan, outcome).to_status()
-    forgotten = dict.fromkeys(record.status.keys() - _LASTING)
-    history = history_after_uninstall(session, name)
-    left = {"uninstall": "done", "deleteHooks": False, "objects": kept, "history": history}
-    record = write_status(session, name, forgotten | left)
-    namespace = session.info.options.state_namespace
+    resource, bundle, result = addon.resource, addon.bundle, addon.load_result()
+    plan = addon.directory.load_plan(addon.name)
+    if not (plan and plan.uninstall and bundle and _is_finished(plan, resource, result)):
+        hint = "call addon_hooks and addon_prune first"
+        raise PlanError("the uninstall has not finished", addon=addon.name, hint=hint)
+    report = replace(plan.uninstall, leftovers=list_leftover_hook_objects(addon.cluster, bundle))
+    addon.directory.save_plan(replace(plan, uninstall=report))
+    old, kept = resource.status, build_next_inventory(resource.inventory, plan, result).to_status()
+    # All other fields are reset, so that the next sync is an install.
+    status = AddonStatus(
+        phase=old.phase,
+        message=old.message,
+        cluster=old.cluster,
+        hook_runs=old.hook_runs,
+        approval=old.approval,
+        uninstall="done",
+        delete_hooks=False,
+        objects=kept,
+        history=build_history_after_uninstall(addon, plan, result),
+    )
+    addon.update_status(status)
+    client, namespace = addon.connection.caller_client, addon.info.options.state_namespace
     if kept:
-        bury(session.caller, namespace, record)
+        write_tombstone(client, namespace, addon.resource)
     else:
-        clear_tombstone(session.caller, namespace, name)
-    applied_secret(session, name).delete()
-    return f"uninstalled: {counted(len(outcome.pruned), 'object')} deleted, {len(kept)} kept, the record is gone"
+        delete_tombstone(client, namespace, addon.name)
+    get_applied_revision_secret(addon).delete()
+    return Reason(Code.UNINSTALLED, deleted=format_count(len(result.pruned), "object"), kept=len(kept))
 
 
-def _is_carried_out(plan: Plan, record: Record, outcome: Outcome) -> bool:
-    over = record.operation.done if record.operation else []
-    return not plan.gate and {item.key for item in plan.changes} <= {*outcome.gone} and {*plan.hooks.events} <= {*over}
+def _read_revision(addon: AddonContext) -> tuple[AppliedRevision, str]:
+    """Read the applied revision.
+
+    Returns:
+        The revision (empty if it is unavailable), and a description of the problem, if there is one.
+    """
+    empty, secret = AppliedRevision(digest=""), get_applied_revision_secret(addon)
+    if addon.resource.status.uninstall == "done":
+        return empty, ""
+    try:
+        revision = read_applied_revision(addon)
+    except ApiError as error:
+        if not (error.is_forbidden and addon.info.check_mode):
+            raise
+        return empty, f"this preview has no permission to read {secret}"
+    return (revision, "") if revision else (empty, f"{secret} is missing or corrupt")
+
+
+def _is_finished(plan: Plan, resource: AddonResource, result: AddonResult) -> bool:
+    finished_events = resource.operation.done if resource.operation else []
+    all_deleted = {item.key for item in plan.changes} <= set(result.missing_objects)
+    return not plan.gate.name and all_deleted and set(plan.hooks.events) <= set(finished_events)

@@ -1,8 +1,7 @@
-"""Who talks to which API server: options, kubeconfig, exec plugins and the pod's own account become one ``Credential``.
+"""Resolve connection options, kubeconfig files, credential plugins and in-cluster configuration to a `Credential`.
 
-The loaders of the ``kubernetes`` package do the reading, so that every login works that works for other Python tools.
-Their messages can quote a whole user entry, token included; therefore none of them is passed on unless it is known
-to be harmless, and what people get wrong (file, context, login program) is checked and named here.
+The `kubernetes` library does the loading, so all of its authentication methods work here. The library's error messages
+can contain a whole user entry, including the token. Only messages that are known to be safe are reported.
 """
 
 from __future__ import annotations
@@ -13,17 +12,17 @@ import os
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 from ...common.errors import ClusterError, CredentialError
-from ...common.files import private_folder
-from ..manifest.objects import mapping_of
-from .kubeconfig import KubeconfigFiles, refuse_content, text_of
-from .transport import proxy_for, proxy_towards
+from ...common.files import private_temp_directory
+from ..manifest.objects import as_dict
+from .connections import get_proxy_for_host, resolve_proxy
+from .kubeconfig import KubeconfigFiles, read_plaintext, reject_inline_kubeconfig
 
 try:
     import kubernetes.config.incluster_config
@@ -32,22 +31,23 @@ try:
     import yaml
     from kubernetes import client as kubernetes_client
     from kubernetes.config import ConfigException
-except ImportError:  # pragma: no cover  (the module's edge reports it)
+except ImportError:  # pragma: no cover  (the entry point reports missing libraries)
     ConfigException = Exception
 
 T = TypeVar("T")
 
-_LOCATION_HINT = "check addon_kubeconfig / K8S_AUTH_KUBECONFIG"
-_CERTIFICATE_HINT = (
-    "check the paths of certificates and keys: ca_cert, client_cert, client_key, or those in the kubeconfig"
-)
+_KUBECONFIG_HINT = "check addon_kubeconfig or K8S_AUTH_KUBECONFIG"
+_CERTIFICATE_HINT = "check the certificate and key paths in ca_cert, client_cert, client_key and the kubeconfig"
+_OPTIONS_SOURCE = "the connection options"
+_IN_CLUSTER_SOURCE = "the pod's service account"
 
 
 @dataclass(frozen=True)
-class AccessOptions:
-    """What a user says about the API server; everything may stay empty. Certificates and keys are paths of files.
+class ConnectionOptions:
+    """The user's connection options. All are optional, and certificates and keys are file paths.
 
-    :ivar decrypted: the plain text of files that are encrypted with ansible-vault, by the path that names them here.
+    Attributes:
+        decrypted: The plaintext of each file that is encrypted with ansible-vault, by its path in these options.
     """
 
     kubeconfig: str | None = None
@@ -65,181 +65,230 @@ class AccessOptions:
     tls_server_name: str | None = None
     decrypted: dict[str, str] = field(default_factory=dict, repr=False)
 
+    def minified(self) -> ConnectionOptions:
+        """Return equivalent options whose decrypted kubeconfigs hold only the selected context, cluster and user.
+
+        This works like `kubectl config view --minify`. Call this method before you store the options, so that the
+        credentials of other contexts are not written to disk. Unencrypted files are only referenced by path.
+        """
+        paths = self.kubeconfig or ""
+        encrypted = self.decrypted.keys() & paths.split(os.pathsep)
+        if not encrypted:
+            return self
+        files, context = _load_kubeconfig(paths, self)
+        names = {"contexts": context.name, "clusters": context.cluster, "users": context.user}
+        extracts = {path: files.extract(path, names) for path in encrypted}
+        return replace(self, context=context.name, decrypted=self.decrypted | extracts)
+
 
 @dataclass
 class Credential:
-    """A resolved login that needs no file, environment variable or login program any more.
+    """Resolved credentials that do not depend on any file, environment variable or credential plugin.
 
-    :ivar ca: PEM text of the authorities that may sign the server's certificate, None for the system's.
-    :ivar client_certificate: PEM text, as ``client_key``.
-    :ivar token: the whole value of the Authorization header, ``Bearer …``; ``basic`` likewise, ``Basic …``.
-    :ivar expires: when the login program says that the login ends, seconds since the epoch.
-    :ivar no_proxy: hosts that are reached without ``proxy``.
-    :ivar source: where it comes from, for messages, such as ``user "admin" of /home/me/.kube/config``.
-    :ivar context: the kubeconfig's context by which the server was found, empty when it was not.
+    Attributes:
+        ca_data: The CA bundle in PEM format, or `None` to use the system trust store.
+        client_certificate: The client certificate in PEM format. `client_key` is also PEM.
+        token: The full Authorization header value, `Bearer ...`. `basic_auth` has the form `Basic ...`.
+        expires_at: The expiry time that the credential plugin reported, in seconds since the epoch.
+        source: The origin of the credentials for messages, such as `user "admin" of /home/me/.kube/config`.
+        context: The kubeconfig context that selected the server, if any.
     """
 
     host: str
-    ca: str | None = None
+    ca_data: str | None = None
     client_certificate: str | None = None
     client_key: str | None = field(default=None, repr=False)
     token: str | None = field(default=None, repr=False)
-    basic: str | None = field(default=None, repr=False)
+    basic_auth: str | None = field(default=None, repr=False)
     verify: bool = True
     proxy: str | None = field(default=None, repr=False)
     no_proxy: str | None = None
     tls_server_name: str | None = None
-    expires: float | None = None
+    expires_at: float | None = None
     source: str = ""
     context: str = ""
 
     def to_json(self) -> dict[str, Any]:
-        """All of it, secrets included: for a 0600 file in the run directory only."""
+        """Return all fields, including secrets. Write the result only to a file with mode 0600."""
         return asdict(self)
 
     @classmethod
     def from_json(cls, value: dict[str, Any]) -> Credential:
+        """Restore credentials from the output of `to_json`."""
         return cls(**value)
 
 
-def resolve(options: AccessOptions) -> Credential:
-    """The login that the options mean; login programs (exec plugins) run here, and only here.
+def resolve_credentials(options: ConnectionOptions) -> Credential:
+    """Resolve the options to credentials, running the credential plugin if there is one.
 
-    A named kubeconfig or context comes first, then a host given by itself, then ``KUBECONFIG`` and
-    ``~/.kube/config``, then the account of the pod that this runs in. Single options replace what was found. Of
-    proxies a given one comes first, then the kubeconfig's, then the environment's with its exceptions, as in kubectl.
+    The order of precedence is: the `kubeconfig` or `context` option, the `host` option, `KUBECONFIG`,
+    `~/.kube/config`, and the pod's service account. Individual options override the loaded values.
 
-    :raises CredentialError: a file, context or entry is missing or wrong, or a login program failed.
-    :raises ClusterError: nothing says which API server is meant.
+    Raises:
+        CredentialError: A file, context or entry is missing or invalid, or the credential plugin failed.
+        ClusterError: No API server is configured.
     """
     if options.kubeconfig or options.context or not options.host:
-        credential = _from_surroundings(options)
+        credential = _load_credentials(options)
     else:
-        credential = Credential(options.host, source="the given options")
-    _apply(options, credential)
+        credential = Credential(options.host, source=_OPTIONS_SOURCE)
+    _apply_overrides(options, credential)
     credential.host = _with_scheme(credential.host).rstrip("/")
-    _check(credential)
+    _validate(credential)
     return credential
 
 
-def _from_surroundings(options: AccessOptions) -> Credential:
-    if options.kubeconfig:
-        return _from_kubeconfig(options.kubeconfig, options)
-    if named := os.environ.get("KUBECONFIG"):
-        return _from_kubeconfig(named, options)
-    home = Path("~/.kube/config").expanduser()
-    if home.exists() or options.context:
-        return _from_kubeconfig(str(home), options)
+def build_kubeconfig(credential: Credential) -> dict[str, Any]:
+    """Return a self-contained kubeconfig for helm or kubectl. Write it only to a temporary file with mode 0600."""
+    cluster: dict[str, Any] = {"server": credential.host}
+    if not credential.verify:
+        # client-go rejects this setting in combination with a CA.
+        cluster["insecure-skip-tls-verify"] = True
+    elif credential.ca_data:
+        cluster["certificate-authority-data"] = _base64(credential.ca_data)
+    if credential.tls_server_name:
+        cluster["tls-server-name"] = credential.tls_server_name
+    if proxy := get_proxy_for_host(credential.host, credential.proxy, credential.no_proxy):
+        cluster["proxy-url"] = proxy
+    user: dict[str, Any] = {}
+    if credential.client_certificate and credential.client_key:
+        user["client-certificate-data"] = _base64(credential.client_certificate)
+        user["client-key-data"] = _base64(credential.client_key)
+    if credential.token:
+        user["token"] = credential.token.partition(" ")[2]
+    elif credential.basic_auth:
+        pair = base64.b64decode(credential.basic_auth.partition(" ")[2]).decode("utf-8", "replace")
+        user["username"], _, user["password"] = pair.partition(":")
+    return {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "current-context": "run",
+        "clusters": [{"name": "run", "cluster": cluster}],
+        "users": [{"name": "run", "user": user}],
+        "contexts": [{"name": "run", "context": {"cluster": "run", "user": "run"}}],
+    }
+
+
+def get_secret_values(credential: Credential) -> frozenset[str]:
+    """Return the values in the generated kubeconfig that must be redacted from messages."""
+    user = build_kubeconfig(credential)["users"][0]["user"]
+    secrets = {user.get("token"), user.get("password"), user.get("client-key-data"), credential.client_key}
+    if credential.proxy:
+        secrets.add(urlsplit(credential.proxy).password)
+    return frozenset(filter(None, secrets))
+
+
+class _Context:
+    """The selected context of a merged kubeconfig. The constructor validates its cluster and user."""
+
+    def __init__(self, paths: str, config: Any, name: str | None) -> None:
+        self.name = name or _as_str(config.get("current-context"))
+        contexts, clusters, users = (
+            {_as_str(as_dict(node.value).get("name")): as_dict(node.value) for node in config[section]}
+            for section in ("contexts", "clusters", "users")
+        )
+        if not self.name or self.name not in contexts:
+            message = f'context "{self.name}" not found' if self.name else "current-context is not set"
+            hint = f"set addon_context to one of: {', '.join(sorted(contexts))}" if contexts else _KUBECONFIG_HINT
+            raise CredentialError(message, subject=paths, hint=hint)
+        self.subject = f'{paths}, context "{self.name}"'
+        context = as_dict(contexts[self.name].get("context"))
+        self.cluster, self.user = _as_str(context.get("cluster")), _as_str(context.get("user"))
+        cluster = as_dict(clusters.get(self.cluster, {}).get("cluster"))
+        if not cluster.get("server"):
+            raise CredentialError(
+                f'cluster "{self.cluster}" is not defined or has no server', subject=self.subject, hint=_KUBECONFIG_HINT
+            )
+        if self.user and self.user not in users:
+            raise CredentialError(f'user "{self.user}" not found', subject=self.subject, hint=_KUBECONFIG_HINT)
+        user = as_dict(users.get(self.user, {}).get("user"))
+        if user.get("as"):
+            # The loader ignores this field, which would grant more permissions than the kubeconfig intends.
+            raise CredentialError(
+                f'user "{self.user}" sets "as", but impersonation in a kubeconfig is not supported',
+                subject=self.subject,
+                hint="use a context without impersonation and set addon_impersonate instead",
+            )
+        self.proxy = _as_str(cluster.get("proxy-url")) or None
+        self.plugin = _as_str(as_dict(user.get("exec")).get("command"))
+        self.source = f'user "{self.user}" of {paths}' if self.user else paths
+
+
+def _load_credentials(options: ConnectionOptions) -> Credential:
+    if paths := options.kubeconfig or os.environ.get("KUBECONFIG"):
+        return _from_kubeconfig(paths, options)
+    default = Path("~/.kube/config").expanduser()
+    if default.exists() or options.context:
+        return _from_kubeconfig(str(default), options)
     if os.environ.get("KUBERNETES_SERVICE_HOST"):
-        return _from_pod()
+        return _from_service_account()
     raise ClusterError(
-        "nothing says which API server to use: there is no kubeconfig, no host, and this is not a pod",
-        hint="set addon_kubeconfig / K8S_AUTH_KUBECONFIG",
+        "no API server is configured: cannot find a kubeconfig, a host option or an in-cluster configuration",
+        hint="set addon_kubeconfig or K8S_AUTH_KUBECONFIG",
     )
 
 
-def _from_kubeconfig(paths: str, options: AccessOptions) -> Credential:
-    """From one file, or from several as ``KUBECONFIG`` lists them (missing ones are skipped, as kubectl does)."""
-    refuse_content(paths)
+def _load_kubeconfig(paths: str, options: ConnectionOptions) -> tuple[KubeconfigFiles, _Context]:
+    """Merge a `KUBECONFIG`-style list of files and select the context. Missing files are skipped, as in kubectl."""
+    reject_inline_kubeconfig(paths)
     existing = [path for path in paths.split(os.pathsep) if path and Path(path).expanduser().exists()]
     if not existing:
-        raise CredentialError("there is no such kubeconfig", subject=paths, hint=_LOCATION_HINT)
-    files = _read(paths, lambda: KubeconfigFiles.read(existing, options.decrypted))
-    entries = _Entries(paths, files.merged.value, options.context)
-    with private_folder() as folder, _logged_errors() as logged:
+        raise CredentialError("kubeconfig not found", subject=paths, hint=_KUBECONFIG_HINT)
+    files = _load_safely(paths, lambda: KubeconfigFiles.load(existing, options.decrypted))
+    return files, _Context(paths, files.merged.value, options.context)
+
+
+def _from_kubeconfig(paths: str, options: ConnectionOptions) -> Credential:
+    files, context = _load_kubeconfig(paths, options)
+    with private_temp_directory() as directory, _capture_logged_errors() as logged_errors:
 
         def load() -> tuple[Any, Any]:
             loader = kubernetes.config.kube_config.KubeConfigLoader(
                 files.merged,
-                active_context=entries.context,
+                active_context=context.name,
                 config_base_path=None,
-                # An OIDC refresh token is valid once: what replaces it has to be kept, as kubectl does.
+                # An OIDC refresh token can be used only once, so its replacement must be saved, as kubectl does.
                 config_persister=files.save_changes,
-                temp_file_path=str(folder),
+                temp_file_path=str(directory),
             )
             configuration = kubernetes_client.Configuration()
             loader.load_and_set(configuration)
             return loader, configuration
 
-        loader, configuration = _read(entries.subject, load)
-        credential = _collect(configuration, entries.source)
-    # The package's configuration has the environment's, too.
-    credential.proxy, credential.context = entries.proxy, entries.context
-    if entries.login_program and not (credential.token or credential.client_certificate):
-        # The loader only logs what went wrong and would go on without credentials.
-        reason = _shorten(logged[-1]) if logged else "it gave neither a token nor a certificate"
+        loader, configuration = _load_safely(context.subject, load)
+        credential = _from_configuration(configuration, context.source)
+    # configuration.proxy is not used because it may come from the environment.
+    credential.proxy, credential.context = context.proxy, context.name
+    if context.plugin and not (credential.token or credential.client_certificate):
+        # The loader only logs a plugin failure and continues without credentials.
+        reason = _last_line(logged_errors[-1]) if logged_errors else "no token or client certificate was returned"
         raise CredentialError(
-            f'the login program "{entries.login_program}" failed: {reason}',
-            subject=entries.subject,
-            hint="run `kubectl get --raw /version` with the same kubeconfig and context to see it fail by itself",
+            f'credential plugin "{context.plugin}" failed: {reason}',
+            subject=context.subject,
+            hint="run `kubectl get --raw /version` with the same kubeconfig and context to see the full error",
         )
     expiry = getattr(loader, "expiry", None)
-    credential.expires = expiry.timestamp() if expiry else None
+    credential.expires_at = expiry.timestamp() if expiry else None
     return credential
 
 
-class _Entries:
-    """The entries of a (merged) kubeconfig that the wanted context names; what is missing is said here."""
-
-    def __init__(self, paths: str, config: Any, context: str | None) -> None:
-        self.context = context or _text(config.get("current-context"))
-        contexts = self._by_name(config, "contexts")
-        known = ", ".join(sorted(contexts)) or "none"
-        if not self.context:
-            raise CredentialError(
-                "the kubeconfig has no current-context", subject=paths, hint=f"set addon_context to one of: {known}"
-            )
-        if self.context not in contexts:
-            raise CredentialError(
-                f'there is no context "{self.context}"', subject=paths, hint=f"the contexts there are: {known}"
-            )
-        self.subject = f'{paths}, context "{self.context}"'
-        chosen = mapping_of(contexts[self.context].get("context"))
-        cluster, user = _text(chosen.get("cluster")), _text(chosen.get("user"))
-        clusters = self._by_name(config, "clusters")
-        place = mapping_of(clusters.get(cluster, {}).get("cluster"))
-        if not place.get("server"):
-            raise CredentialError(
-                f'there is no cluster "{cluster}" with a server', subject=self.subject, hint=_LOCATION_HINT
-            )
-        self.proxy = _text(place.get("proxy-url")) or None
-        users = self._by_name(config, "users")
-        if user and user not in users:
-            raise CredentialError(f'there is no user "{user}"', subject=self.subject, hint=_LOCATION_HINT)
-        login = mapping_of(users.get(user, {}).get("user"))
-        if login.get("as"):
-            # Ignoring it, as the loader does, would act with more rights than the file means to give.
-            raise CredentialError(
-                f'user "{user}" impersonates another account ("as"), which is not read from a kubeconfig',
-                subject=self.subject,
-                hint="use a context without it, and addon_impersonate",
-            )
-        self.login_program = _text(mapping_of(login.get("exec")).get("command"))
-        self.source = f'user "{user}" of {paths}' if user else paths
-
-    @staticmethod
-    def _by_name(config: Any, kind: str) -> dict[str, dict[str, Any]]:
-        nodes = config.get(kind) or []
-        return {_text(node.value.get("name")): node.value for node in nodes}
-
-
-def _from_pod() -> Credential:
+def _from_service_account() -> Credential:
     def load() -> Any:
         configuration = kubernetes_client.Configuration()
-        # The token is read again after a 401; the package's own refreshing ends with this configuration.
+        # The configuration is discarded, so the library cannot refresh it. The client reloads the token after a 401.
         kubernetes.config.incluster_config.load_incluster_config(configuration, try_refresh_token=False)
         return configuration
 
-    return _collect(_read("the service account of this pod", load), "the service account of this pod")
+    return _from_configuration(_load_safely(_IN_CLUSTER_SOURCE, load), _IN_CLUSTER_SOURCE)
 
 
-def _collect(configuration: Any, source: str) -> Credential:
-    """A credential from the package's configuration; its files are read, since some are temporary."""
+def _from_configuration(configuration: Any, source: str) -> Credential:
+    # Read the files now, because some of them are temporary.
     credential = Credential(
         configuration.host,
-        ca=_pem(configuration.ssl_ca_cert),
-        client_certificate=_pem(configuration.cert_file),
-        client_key=_pem(configuration.key_file),
+        ca_data=_read_pem(configuration.ssl_ca_cert),
+        client_certificate=_read_pem(configuration.cert_file),
+        client_key=_read_pem(configuration.key_file),
         verify=bool(configuration.verify_ssl),
         tls_server_name=configuration.tls_server_name,
         source=source,
@@ -247,34 +296,34 @@ def _collect(configuration: Any, source: str) -> Credential:
     if header := configuration.api_key.get("BearerToken"):
         scheme, _, value = header.strip().partition(" ")
         if scheme.lower() == "basic":
-            credential.basic = f"Basic {value.strip()}"
+            credential.basic_auth = f"Basic {value.strip()}"
         else:
             credential.token = f"Bearer {value.strip()}"
     return credential
 
 
-def _apply(options: AccessOptions, credential: Credential) -> None:
-    """Single options over what was found. A given login replaces the found one: a server would prefer a certificate."""
+def _apply_overrides(options: ConnectionOptions, credential: Credential) -> None:
     if options.host:
         credential.host, credential.context = options.host, ""
     if options.api_key or options.username or options.client_cert:
-        credential.token = credential.basic = credential.client_certificate = credential.client_key = None
-        credential.expires, credential.source = None, "the given options"
+        # Drop all loaded credentials, because the API server prefers a client certificate to a token.
+        credential.token = credential.basic_auth = credential.client_certificate = credential.client_key = None
+        credential.expires_at, credential.source = None, _OPTIONS_SOURCE
     if options.api_key:
         credential.token = f"Bearer {re.sub('^bearer +', '', options.api_key.strip(), flags=re.IGNORECASE)}"
     if options.username:
         pair = f"{options.username}:{options.password or ''}"
-        credential.basic = urllib3.make_headers(basic_auth=pair)["authorization"]
+        credential.basic_auth = urllib3.make_headers(basic_auth=pair)["authorization"]
     if options.client_cert:
-        credential.client_certificate = _pem(options.client_cert, options.decrypted)
-        credential.client_key = _pem(options.client_key or options.client_cert, options.decrypted)
+        credential.client_certificate = _read_pem(options.client_cert, options.decrypted)
+        credential.client_key = _read_pem(options.client_key or options.client_cert, options.decrypted)
     if options.ca_cert:
-        credential.ca = _pem(options.ca_cert, options.decrypted)
+        credential.ca_data = _read_pem(options.ca_cert, options.decrypted)
     if options.validate_certs is not None:
         credential.verify = options.validate_certs
     if options.tls_server_name:
         credential.tls_server_name = options.tls_server_name
-    proxy = proxy_for(_with_scheme(credential.host), options.proxy, credential.proxy, options.no_proxy)
+    proxy = resolve_proxy(_with_scheme(credential.host), options.proxy, credential.proxy, options.no_proxy)
     credential.proxy, credential.no_proxy = proxy
 
 
@@ -282,121 +331,71 @@ def _with_scheme(host: str) -> str:
     return host if "://" in host else f"https://{host}"
 
 
-def _check(credential: Credential) -> None:
-    """What would otherwise turn up later, in an exception or a message that quotes the secret."""
+def _validate(credential: Credential) -> None:
+    """Reject values that would later cause an error message that contains a secret."""
     if "@" in urlsplit(credential.host).netloc:
-        raise CredentialError("the API server's address contains a user", hint="give user and password by themselves")
-    for header in (credential.token, credential.basic):
+        raise CredentialError(
+            "the API server URL must not contain credentials", hint='use the "username" and "password" options instead'
+        )
+    for header in (credential.token, credential.basic_auth):
         if header and not (header.isascii() and header.isprintable()):
             raise CredentialError(
-                f"the token of {credential.source} has characters that a token can't have",
-                hint="look for line breaks and quotes around it",
+                f"the token from {credential.source} contains invalid characters",
+                hint="remove any line breaks and quotation marks from the token",
             )
 
 
-def _read(subject: str, load: Callable[[], T], hint: str = _LOCATION_HINT) -> T:
-    """What ``load`` returns; everything that it can raise becomes one harmless sentence."""
+def _load_safely(subject: str, load: Callable[[], T], hint: str = _KUBECONFIG_HINT) -> T:
+    """Call `load` and convert any exception to a `CredentialError` that does not include file content."""
     try:
         return load()
     except CredentialError:
         raise
     except OSError as error:
-        what = error.filename if error.filename and str(error.filename) != subject else "it"
-        reason = f"{what} can't be read: {(error.strerror or type(error).__name__).lower()}"
+        file = error.filename if error.filename and str(error.filename) != subject else "the file"
+        reason = f"cannot read {file}: {(error.strerror or type(error).__name__).lower()}"
     except yaml.YAMLError as error:
-        mark = getattr(error, "problem_mark", None)
-        reason = f"it is not YAML{f' (line {mark.line + 1})' if mark else ''}"
+        position = getattr(error, "problem_mark", None)
+        reason = f"invalid YAML at line {position.line + 1}" if position else "invalid YAML"
     except ConfigException as error:
-        # Only these two can't quote what stands in the file.
+        # Only these parts of the library's messages never contain file content.
         if missing := re.match(r"(File does not exist: .*|Service .*?)\.?$", str(error)):
             reason = missing[1][0].lower() + missing[1][1:]
         elif key := re.search(r"Expected key (\S+) in ", str(error)):
-            reason = f'an entry has no "{key[1]}"'
+            reason = f'an entry is missing the required key "{key[1]}"'
         else:
-            reason = "an entry has not the form that it should have"
-    except Exception as error:  # the loaders run OIDC and cloud logins, each with exceptions of its own
-        reason = f"it can't be used as a kubeconfig ({type(error).__name__})"
+            reason = "the kubeconfig contains an invalid entry"
+    except Exception as error:  # OIDC and cloud auth providers raise their own exception types.
+        reason = f"cannot load the kubeconfig ({type(error).__name__})"
     raise CredentialError(reason, subject=subject, hint=hint)
 
 
-def _pem(path: str | None, decrypted: Mapping[str, str] = MappingProxyType({})) -> str | None:
-    return _read(path, lambda: text_of(path, decrypted), _CERTIFICATE_HINT) if path else None
+def _read_pem(path: str | None, decrypted: Mapping[str, str] = MappingProxyType({})) -> str | None:
+    return _load_safely(path, lambda: read_plaintext(path, decrypted), _CERTIFICATE_HINT) if path else None
 
 
 @contextmanager
-def _logged_errors() -> Iterator[list[str]]:
-    """What the root logger is told meanwhile; the loader reports a failed login program nowhere else."""
+def _capture_logged_errors() -> Iterator[list[str]]:
     messages: list[str] = []
-    collector = logging.Handler(logging.ERROR)
-    collector.emit = lambda record: messages.append(record.getMessage())  # type: ignore[method-assign]
+    handler = logging.Handler(logging.ERROR)
+    handler.emit = lambda record: messages.append(record.getMessage())  # type: ignore[method-assign]
     root = logging.getLogger()
-    root.addHandler(collector)
+    root.addHandler(handler)
     try:
         yield messages
     finally:
-        root.removeHandler(collector)
+        root.removeHandler(handler)
 
 
-def _shorten(text: str) -> str:
-    """The last line that says something: what a failed program prints above it is usage or a trace."""
-    lines = [line.strip() for line in text.splitlines() if line.strip()]
-    return lines[-1].rstrip(".")[:300] if lines else text
+def _last_line(output: str) -> str:
+    """Return the last non-empty line. Earlier lines of a failed command are usually usage help or a stack trace."""
+    lines = [line.strip() for line in output.splitlines() if line.strip()]
+    return lines[-1].rstrip(".")[:300] if lines else output
 
 
-def _text(value: Any) -> str:
+def _as_str(value: Any) -> str:
     return str(value) if value is not None else ""
 
 
-# A resolved login as a kubeconfig, for programs that can be given nothing else.
-#
-# Only for a file with mode 0600 in a private folder that goes when the program has ended: it holds the secrets.
-
-
-_NAME = "run"
-
-
-def kubeconfig_of(credential: Credential) -> dict[str, Any]:
-    """The kubeconfig by which kubectl and helm log in exactly so: no login program, no file besides."""
-    cluster: dict[str, Any] = {"server": credential.host}
-    if not credential.verify:
-        # Together with an authority, client-go refuses it.
-        cluster["insecure-skip-tls-verify"] = True
-    elif credential.ca:
-        cluster["certificate-authority-data"] = _encoded(credential.ca)
-    if credential.tls_server_name:
-        cluster["tls-server-name"] = credential.tls_server_name
-    if proxy := proxy_towards(credential.host, credential.proxy, credential.no_proxy):
-        cluster["proxy-url"] = proxy
-    user: dict[str, Any] = {}
-    if credential.client_certificate and credential.client_key:
-        user["client-certificate-data"] = _encoded(credential.client_certificate)
-        user["client-key-data"] = _encoded(credential.client_key)
-    if credential.token:
-        user["token"] = credential.token.partition(" ")[2]
-    elif credential.basic:
-        user["username"], _, user["password"] = _pair(credential.basic)
-    return {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "current-context": _NAME,
-        "clusters": [{"name": _NAME, "cluster": cluster}],
-        "users": [{"name": _NAME, "user": user}],
-        "contexts": [{"name": _NAME, "context": {"cluster": _NAME, "user": _NAME}}],
-    }
-
-
-def secrets_of(credential: Credential) -> frozenset[str]:
-    """Texts of a kubeconfig that no message may repeat."""
-    user = kubeconfig_of(credential)["users"][0]["user"]
-    found = {user.get("token"), user.get("password"), user.get("client-key-data"), credential.client_key}
-    if credential.proxy:
-        found.add(urlsplit(credential.proxy).password)
-    return frozenset(filter(None, found))
-
-
-def _encoded(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
-
-
-def _pair(header: str) -> tuple[str, str, str]:
-    return base64.b64decode(header.partition(" ")[2]).decode("utf-8", "replace").partition(":")
+def _base64(value: str) -> str:
+    return base64.b64encode(value.encode()).decode()

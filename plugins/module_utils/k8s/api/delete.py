@@ -1,183 +1,162 @@
-"""Deletes just the object that was looked at: in the state that was seen, or not at all."""
+"""Delete objects with preconditions, and wait for deletions to finish."""
 
 from __future__ import annotations
 
 import threading
 from collections.abc import Callable
-from dataclasses import dataclass, field
-from types import TracebackType
-from typing import Any
+from dataclasses import dataclass
+from typing import Any, Self
 
 from ...common.names import OWNER_LABEL
-from ...common.progress import Pace
+from ...common.progress import ProgressThrottle
 from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts, poll_until
-from ..manifest.objects import Manifest, ObjectKey, resource_version_of
-from ..manifest.status import what_holds
-from .client import Client, delete_options
+from ..manifest.objects import Manifest, ObjectKey, get_resource_version
+from ..manifest.status import format_deletion_blockers_suffix
+from .client import Client, build_delete_options, retry_on_conflict
 from .errors import ApiError
 
-_ATTEMPTS = 5
+_MIN_POLL_INTERVAL = 0.05
+_MAX_POLL_INTERVAL = 1.0
+# The API server replays past events immediately, so a short watch is enough.
+_REPLAY_SECONDS = 1
 
 
-def delete_as_seen(
-    client: Client, path: str, wanted: Callable[[Manifest], bool], cascade: str = "Background"
+def delete_if(
+    client: Client, path: str, should_delete: Callable[[Manifest], bool], propagation_policy: str = "Background"
 ) -> Manifest | None:
-    """Look at an object and delete it; again when it changed in between, as a controller writes its status.
+    """Read an object and delete it if `should_delete` accepts it. Start over if the object changes in between.
 
-    :param wanted: whether the object, as it is now, is to be deleted. What it raises is raised.
-    :returns: the object where it was not, else what the server says: the object, too, while something holds it, but
-        nothing of one that is gone at once (observed). ``None`` when there is none.
-    :raises ApiError: the server refuses; ``precondition_failed`` when the object changes all the time.
+    Returns:
+        `None` if the object does not exist, the live object if `should_delete` rejects it, and otherwise the
+        response. The response is the object if finalizers delay the deletion. Otherwise, it can be a `Status`.
+
+    Raises:
+        ApiError: The API server rejected the deletion. `is_precondition_failed` is true if the object keeps changing.
     """
-    for attempt in range(1, _ATTEMPTS + 1):
-        live = client.find(path)
-        if live is None or not wanted(live):
+
+    def read_and_delete() -> Manifest | None:
+        live = client.get_or_none(path)
+        if live is None or not should_delete(live):
             return live
-        options = delete_options(live["metadata"]["uid"], resource_version_of(live), cascade)
+        options = build_delete_options(live["metadata"]["uid"], get_resource_version(live), propagation_policy)
         try:
-            reply: Manifest = client.delete(path, options).body
+            response: Manifest = client.delete(path, options).body
         except ApiError as error:
-            if error.not_found:
+            if error.is_not_found:
                 return None
-            if not error.precondition_failed or attempt == _ATTEMPTS:
-                raise
-        else:
-            return reply
-    raise AssertionError("the last attempt returns or raises")
+            raise
+        return response
+
+    return retry_on_conflict(read_and_delete)
 
 
-# Waiting until a deleted object is gone.
+@dataclass(slots=True)
+class _PendingDeletion:
+    path: str
+    uid: str
+    finalizers: list[str]
+
+    def poll(self, client: Client) -> Manifest | None:
+        """Return the live object and update `finalizers`. Return `None` if the object was deleted or recreated."""
+        live = client.get_or_none(self.path)
+        if live is None or live["metadata"]["uid"] != self.uid:
+            return None
+        self.finalizers = list(live["metadata"].get("finalizers") or [])
+        return live
 
 
-_FIRST_PAUSE = 0.05
-_LONGEST_PAUSE = 1.0
-
-
-def wait_until_gone(
+def wait_for_deletion(
     client: Client,
     path: str,
     uid: str,
     timeout: float,
-    progress: Callable[[str], None],
+    on_progress: Callable[[str], None],
     stop: threading.Event | None = None,
     timeouts: Timeouts = DEFAULT_TIMEOUTS,
 ) -> Manifest | None:
-    """Look until the object of that uid does not exist any more; another one of its name does not count.
+    """Wait until the object with this UID no longer exists.
 
-    :param progress: gets a line every ``timeouts.progress`` seconds.
-    :returns: ``None`` when it is gone; what it was last when ``timeout`` seconds are over, or ``stop`` is set.
-    :raises ClusterError: as ``Client.request``.
+    Returns:
+        `None` if the object is deleted, or its last state if `timeout` expires or `stop` is set.
     """
-    pace = Pace(timeouts.progress)
-
-    def remaining() -> Manifest | None:
-        live = client.find(path)
-        return live if live is not None and live["metadata"]["uid"] == uid else None
+    deletion, throttle = _PendingDeletion(path, uid, []), ProgressThrottle(timeouts.progress)
 
     def report(live: Manifest | None, elapsed: float) -> None:
-        if live is not None and pace.is_due():
-            progress(f"waiting until it is gone, {elapsed:.0f} s: {what_holds(live) or 'nothing holds it'}")
+        if live is not None and throttle.try_acquire():
+            on_progress(f"waiting for deletion, {elapsed:.0f}s{format_deletion_blockers_suffix(live)}")
 
     return poll_until(
-        remaining,
+        lambda: deletion.poll(client),
         lambda live: live is None,
         timeout=timeout,
-        interval=_FIRST_PAUSE,
-        max_interval=_LONGEST_PAUSE,
+        interval=_MIN_POLL_INTERVAL,
+        max_interval=_MAX_POLL_INTERVAL,
         on_retry=report,
         sleep=(stop or threading.Event()).wait,
     )
 
 
-# Follows objects that are being deleted until they are gone, in a thread, so that nobody who works has to wait.
+class DeletionTracker:
+    """A context manager that waits for many deletions in a background thread. Its methods are thread-safe."""
 
+    def __init__(self, client: Client, poll_interval: float = DEFAULT_TIMEOUTS.deletion_poll) -> None:
+        self.client = client
+        self.poll_interval = poll_interval
+        self._pending: dict[ObjectKey, _PendingDeletion] = {}
+        self._stop = threading.Event()
+        self._error: BaseException | None = None
+        self._thread = threading.Thread(target=self._run, daemon=True, name="deletion-tracker")
 
-@dataclass(slots=True)
-class _Leaving:
-    path: str
-    uid: str
-    finalizers: list[str]
-
-
-@dataclass
-class Departures:
-    """A context manager; ``follow`` and ``gone`` may be called from any thread while it is open."""
-
-    client: Client
-    poll: float = DEFAULT_TIMEOUTS.deletion_poll
-    _leaving: dict[ObjectKey, _Leaving] = field(default_factory=dict)
-    _ended: threading.Event = field(default_factory=threading.Event)
-    _failure: BaseException | None = None
-
-    def __post_init__(self) -> None:
-        self._thread = threading.Thread(target=self._look, daemon=True, name="departures")
-
-    def __enter__(self) -> Departures:
+    def __enter__(self) -> Self:
         self._thread.start()
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self._ended.set()
+    def __exit__(self, *_exc_info: object) -> None:
+        self._stop.set()
         self._thread.join()
 
-    def follow(self, key: ObjectKey, path: str, metadata: dict[str, Any]) -> None:
-        """:param metadata: of the object as it was seen last."""
-        self._leaving[key] = _Leaving(path, metadata["uid"], list(metadata.get("finalizers") or []))
+    def track(self, key: ObjectKey, path: str, metadata: dict[str, Any]) -> None:
+        """Start tracking an object, given its last known metadata."""
+        self._pending[key] = _PendingDeletion(path, metadata["uid"], list(metadata.get("finalizers") or []))
 
-    def gone(self, key: ObjectKey) -> bool:
-        """Whether that very object is gone, as it was seen last; one that was made again since counts as gone.
+    def is_deleted(self, key: ObjectKey) -> bool:
+        """Return True if the object was deleted or recreated. If polling failed, raise that error instead."""
+        if self._error is not None:
+            raise self._error
+        return self.was_seen_deleted(key)
 
-        :raises ClusterError: the server can't be asked any more.
-        """
-        if self._failure is not None:
-            raise self._failure
-        return self.left(key)
+    def was_seen_deleted(self, key: ObjectKey) -> bool:
+        """Return the last known result of `is_deleted`, even if polling failed."""
+        return key not in self._pending
 
-    def left(self, key: ObjectKey) -> bool:
-        """The same without the question whether that is up to date."""
-        return key not in self._leaving
+    def get_finalizers(self, key: ObjectKey) -> list[str]:
+        """Return the finalizers of an object that still exists."""
+        deletion = self._pending.get(key)
+        return deletion.finalizers if deletion else []
 
-    def finalizers(self, key: ObjectKey) -> list[str]:
-        """What holds an object that is not gone."""
-        leaving = self._leaving.get(key)
-        return leaving.finalizers if leaving else []
+    def list_remaining(self) -> list[ObjectKey]:
+        """Return the sorted keys of the objects that still exist."""
+        return sorted(self._pending)
 
-    def remaining(self) -> list[ObjectKey]:
-        """What is not gone yet, sorted."""
-        return sorted(self._leaving)
-
-    def _look(self) -> None:
+    def _run(self) -> None:
         try:
-            while not self._ended.wait(self.poll):
-                for key, leaving in list(self._leaving.items()):
-                    if self._ended.is_set():
-                        return
-                    live = self.client.find(leaving.path)
-                    if live is None or live["metadata"]["uid"] != leaving.uid:
-                        del self._leaving[key]
-                    else:
-                        leaving.finalizers = list(live["metadata"].get("finalizers") or [])
-        except BaseException as error:  # Whatever it is, it is raised where somebody waits.
-            self._failure = error
+            while not self._stop.wait(self.poll_interval):
+                for key, deletion in list(self._pending.items()):
+                    if not self._stop.is_set() and deletion.poll(self.client) is None:
+                        del self._pending[key]
+        except BaseException as error:  # is_deleted raises it in the waiting thread.
+            self._error = error
 
 
-# What an object was when it was deleted: a server tells it for a while, to whoever watches from before that on.
+def find_deleted_object(
+    client: Client, collection_path: str, name: str, resource_version: str, addon: str
+) -> Manifest | None:
+    """Return the final state of an add-on's deleted object by replaying watch events since `resource_version`.
 
-
-_SECONDS = 1
-"""How long the server is listened to: what has happened it tells at once."""
-
-
-def last_state(client: Client, path: str, name: str, since: str, addon: str) -> Manifest | None:
-    """The state in which an object of an add-on was deleted; ``None`` when it was not, or the server forgot it.
-
-    :param path: of its collection. :param since: the resourceVersion of an earlier state.
-    :raises ClusterError: it can't be watched.
+    The result is `None` if the object was not deleted or the API server no longer has the events.
     """
     try:
-        for event in client.watch(path, since, f"{OWNER_LABEL}={addon}", _SECONDS):
+        for event in client.watch(collection_path, resource_version, f"{OWNER_LABEL}={addon}", _REPLAY_SECONDS):
             manifest: Manifest = event["object"]
             if event.get("type") == "DELETED" and manifest["metadata"]["name"] == name:
                 return manifest

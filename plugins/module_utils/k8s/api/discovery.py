@@ -1,6 +1,6 @@
-"""What the API server serves: kinds, versions, scopes and verbs, from aggregated discovery in two requests.
+"""Discover the resources and OpenAPI schemas that the API server serves, and the identity of the current user.
 
-An API whose server is down is listed as *stale*, without its resources. That means unknown, never absent.
+Aggregated discovery lists an unavailable API as stale and omits its resources. Those resources may still exist.
 """
 
 from __future__ import annotations
@@ -12,19 +12,17 @@ from typing import Any
 from urllib.parse import quote
 
 from ...common.errors import ClusterError
-from ..manifest.objects import GroupKind, join_api_version, mapping_of
+from ..manifest.objects import GroupKind, as_dict, join_api_version
 from .client import Client
 from .errors import ApiError
 
+CRD_PATH = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+
 _DISCOVERY_V2 = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 _DISCOVERY_V2BETA1 = "application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList"
+_SELF_SUBJECT_REVIEWS_PATH = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
 
-
-DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-"""Path of the CustomResourceDefinitions, whose kind every server has."""
-
-
-_BUILT_IN = frozenset(
+_BUILTIN_GROUPS = frozenset(
     {
         "admissionregistration",
         "apiextensions",
@@ -47,12 +45,12 @@ _BUILT_IN = frozenset(
         "storagemigration",
     }
 )
-"""Groups of Kubernetes itself that have a dot, without their common ending ``.k8s.io``."""
+"""The built-in API groups that end in `.k8s.io`, without that suffix."""
 
 
 @dataclass(frozen=True, slots=True)
-class Resource:
-    """One kind in one version, and where its objects are found: ``plural`` is the word in the path."""
+class ApiResource:
+    """A kind in one API version. `plural` is the resource name that is used in API paths."""
 
     group: str
     version: str
@@ -64,207 +62,195 @@ class Resource:
 
     @property
     def api_version(self) -> str:
+        """The `apiVersion` value, such as `apps/v1`."""
         return join_api_version(self.group, self.version)
 
 
 @dataclass
 class Discovery:
-    """The kinds of one API server, in the order in which it prefers their versions.
+    """The resources that an API server serves, with versions in order of preference.
 
-    :ivar server_version: as the server says it, ``v1.37.2``.
-    :ivar resources: without subresources.
-    :ivar stale: every ``group/version`` of which the server can't say what it serves.
-    :ivar group_versions: every other ``group/version``, also those without any resource at the moment.
+    Attributes:
+        server_version: The `gitVersion` of the API server, such as `v1.37.2`.
+        stale_group_versions: Each `group/version` whose resources are unknown.
+        group_versions: Every other `group/version`, including those that currently have no resources.
     """
 
     server_version: str
-    resources: list[Resource]
-    stale: list[str] = field(default_factory=list)
+    resources: list[ApiResource]
+    stale_group_versions: list[str] = field(default_factory=list)
     group_versions: list[str] = field(default_factory=list)
-    _by_kind: dict[GroupKind, dict[str, Resource]] = field(default_factory=dict, init=False, repr=False, compare=False)
+    _by_kind: dict[GroupKind, dict[str, ApiResource]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
 
     def __post_init__(self) -> None:
-        self.group_versions = list(dict.fromkeys([*self.group_versions, *(one.api_version for one in self.resources)]))
+        served = (resource.api_version for resource in self.resources)
+        self.group_versions = list(dict.fromkeys([*self.group_versions, *served]))
         for resource in self.resources:
             versions = self._by_kind.setdefault((resource.group, resource.kind), {})
-            # Some APIs return one kind from several resources; the one that holds objects can be read by name.
+            # Several resources can return the same kind. Prefer the stored resource, which supports `get`.
             if resource.version not in versions or "get" not in versions[resource.version].verbs:
                 versions[resource.version] = resource
 
-    def find(self, group: str, version: str, kind: str) -> Resource | None:
+    def find(self, group: str, version: str, kind: str) -> ApiResource | None:
+        """Return the resource for a kind in exactly this version."""
         return self._by_kind.get((group, kind), {}).get(version)
 
-    def preferred(self, group: str, kind: str) -> Resource | None:
-        """The kind in the version that the server prefers, among those that have it."""
+    def find_preferred(self, group: str, kind: str) -> ApiResource | None:
+        """Return the resource for a kind in the most preferred version that serves it."""
         return next(iter(self._by_kind.get((group, kind), {}).values()), None)
 
-    def nearest(self, group: str, version: str, kind: str) -> Resource | None:
-        """The kind in this version, else in the one that the server prefers."""
-        return self.find(group, version, kind) or self.preferred(group, kind)
+    def find_or_preferred(self, group: str, version: str, kind: str) -> ApiResource | None:
+        """Return the resource for a kind in this version, falling back to the preferred version."""
+        return self.find(group, version, kind) or self.find_preferred(group, kind)
 
-    def versions_of(self, group: str, kind: str) -> list[str]:
+    def list_versions(self, group: str, kind: str) -> list[str]:
+        """Return the served versions of a kind, in order of preference."""
         return list(self._by_kind.get((group, kind), {}))
 
-    def group_is_stale(self, group: str) -> bool:
-        """Whether a kind of that group that is not found may exist all the same."""
-        return any(one.rpartition("/")[0] == group for one in self.stale)
+    def is_group_stale(self, group: str) -> bool:
+        """Return True if the group may have kinds that are missing from discovery."""
+        return any(group_version.rpartition("/")[0] == group for group_version in self.stale_group_versions)
 
-    def api_versions(self) -> list[str]:
-        """``apps/v1`` and ``apps/v1/Deployment``: the API list that Helm wants, in which neither implies the other."""
-        kinds = (f"{one.api_version}/{one.kind}" for one in self.resources)
+    def list_api_versions(self) -> list[str]:
+        """Return the values for Helm's `--api-versions`, which needs both `apps/v1` and `apps/v1/Deployment`."""
+        kinds = (f"{resource.api_version}/{resource.kind}" for resource in self.resources)
         return [*self.group_versions, *dict.fromkeys(kinds)]
 
     def to_json(self) -> dict[str, Any]:
-        # Rows instead of objects: every step of a run reads this again.
+        """Serialize the discovery data. Resources are compact rows, because every step of a run loads them."""
         rows = [
-            [one.group, one.version, one.kind, one.plural, one.namespaced, list(one.verbs), list(one.subresources)]
-            for one in self.resources
+            [api.group, api.version, api.kind, api.plural, api.namespaced, list(api.verbs), list(api.subresources)]
+            for api in self.resources
         ]
         return {
             "server_version": self.server_version,
             "resources": rows,
-            "stale": self.stale,
+            "stale": self.stale_group_versions,
             "group_versions": self.group_versions,
         }
 
     @classmethod
     def from_json(cls, value: dict[str, Any]) -> Discovery:
+        """Restore discovery data from the output of `to_json`."""
         resources = [
-            Resource(group, version, kind, plural, namespaced, tuple(verbs), tuple(subresources))
+            ApiResource(group, version, kind, plural, namespaced, tuple(verbs), tuple(subresources))
             for group, version, kind, plural, namespaced, verbs, subresources in value["resources"]
         ]
         return cls(value["server_version"], resources, value["stale"], value["group_versions"])
 
 
-def discover(client: Client) -> Discovery:
-    """Asks the server, with three requests in all.
-
-    :raises ClusterError: it is too old for aggregated discovery; or as ``Client.request``.
-    """
+def fetch_discovery(client: Client) -> Discovery:
+    """Fetch the server version and the aggregated discovery documents, in three requests."""
     version = client.get("/version").body
     if not isinstance(version, dict) or "gitVersion" not in version:
-        raise ClusterError(f"{client.host} does not answer as an API server", hint="check the server of the kubeconfig")
+        raise ClusterError(f"{client.host} is not a Kubernetes API server", hint="check the URL in the kubeconfig")
     server_version = version["gitVersion"]
-    lists: list[dict[str, Any]] = []
+    groups: list[dict[str, Any]] = []
     for path in ("/api", "/apis"):
         try:
-            body = client.get(path, accept=f"{_DISCOVERY_V2},{_DISCOVERY_V2BETA1}").body
+            document = client.get(path, accept=f"{_DISCOVERY_V2},{_DISCOVERY_V2BETA1}").body
         except ApiError as error:
             if error.status != 406:
                 raise
-            body = {}
-        if body.get("kind") != "APIGroupDiscoveryList":
+            document = {}
+        if document.get("kind") != "APIGroupDiscoveryList":
             raise ClusterError(
-                f"the API server {client.host} ({server_version}) has no aggregated discovery",
+                f"the API server {client.host} ({server_version}) does not support aggregated discovery",
                 hint="use Kubernetes 1.29 or newer",
             )
-        lists += body.get("items") or []
-    return read_discovery(server_version, lists)
+        groups += document.get("items") or []
+    return parse_discovery(server_version, groups)
 
 
-def read_discovery(server_version: str, groups: Iterable[dict[str, Any]]) -> Discovery:
-    """From the items of ``APIGroupDiscoveryList`` (apidiscovery.k8s.io, v2 and v2beta1 look the same)."""
-    resources: list[Resource] = []
+def parse_discovery(server_version: str, groups: Iterable[dict[str, Any]]) -> Discovery:
+    """Parse the items of an `APIGroupDiscoveryList`. The v2 and v2beta1 formats are identical."""
+    resources: list[ApiResource] = []
     current: list[str] = []
     stale: list[str] = []
     for item in groups:
         group = item["metadata"].get("name") or ""
         for entry in item.get("versions") or []:
             version = entry["version"]
-            kept = stale if entry.get("freshness") == "Stale" else current
-            kept.append(join_api_version(group, version))
-            resources += (_resource(group, version, one) for one in entry.get("resources") or [])
+            group_versions = stale if entry.get("freshness") == "Stale" else current
+            group_versions.append(join_api_version(group, version))
+            resources += (_parse_resource(group, version, resource) for resource in entry.get("resources") or [])
     return Discovery(server_version, resources, stale, current)
 
 
-def _resource(group: str, version: str, entry: dict[str, Any]) -> Resource:
-    return Resource(
+def _parse_resource(group: str, version: str, entry: dict[str, Any]) -> ApiResource:
+    return ApiResource(
         group,
         version,
         (entry.get("responseKind") or {}).get("kind") or "",
         entry["resource"],
         entry.get("scope") == "Namespaced",
         tuple(entry.get("verbs") or ()),
-        tuple(one["subresource"] for one in entry.get("subresources") or ()),
+        tuple(subresource["subresource"] for subresource in entry.get("subresources") or ()),
     )
 
 
-def path_of(resource: Resource, namespace: str = "", name: str = "", subresource: str = "") -> str:
-    """Path of an object; without ``name`` that of the collection, and without ``namespace`` of all namespaces.
+def build_api_path(resource: ApiResource, namespace: str = "", name: str = "", subresource: str = "") -> str:
+    """Return the API path of an object, or of a collection if `name` is empty.
 
-    A namespace is left out for a kind that has none, as the server does with what a manifest says there.
-    :raises ClusterError: for an object without the namespace that its kind needs.
+    An empty `namespace` selects all namespaces. For a cluster-scoped resource, `namespace` is ignored.
     """
-    start = f"/apis/{resource.group}" if resource.group else "/api"
-    parts = [start, resource.version]
+    prefix = f"/apis/{resource.group}" if resource.group else "/api"
+    parts = [prefix, resource.version]
     if resource.namespaced and namespace:
         parts += ["namespaces", quote(namespace, safe="")]
     elif resource.namespaced and name:
-        raise ClusterError("has no namespace, and its kind needs one", subject=f"{resource.kind} {name}")
+        raise ClusterError("a namespace is required for this kind", subject=f"{resource.kind} {name}")
     parts.append(resource.plural)
     if name:
-        # RBAC names may hold colons and more (system:node-reader).
+        # RBAC object names can contain colons and other special characters, as in system:node-reader.
         parts.append(quote(name, safe=":"))
         if subresource:
             parts.append(subresource)
     return "/".join(parts)
 
 
-def is_built_in(group: str) -> bool:
-    """Whether a group is one of Kubernetes itself, whatever of it this server has; add-ons use ``k8s.io``, too."""
-    return "." not in group or group.removesuffix(".k8s.io") in _BUILT_IN
+def is_builtin_group(group: str) -> bool:
+    """Return True if an API group is part of Kubernetes. Some add-ons also use the `.k8s.io` suffix."""
+    return "." not in group or group.removesuffix(".k8s.io") in _BUILTIN_GROUPS
 
 
-# The schemas that the API server publishes for what it serves, one document per group and version (OpenAPI v3).
-#
-# Any authenticated account may read them (``system:discovery``). A document is large (1.6 MB for the core group,
-# of which
-# the schemas are 0.5 MB), so it is read only when it is needed, and once.
+class OpenApiClient:
+    """A thread-safe cache of the API server's OpenAPI v3 documents, which every authenticated user can read.
 
-
-class OpenApi:
-    """The documents of one API server, as far as they were asked for; may be used by many threads."""
+    Documents are fetched on demand because they are large (1.6 MB for the core group).
+    """
 
     def __init__(self, client: Client) -> None:
         self._client = client
         self._documents: dict[str, dict[str, Any] | None] = {}
         self._lock = threading.Lock()
 
-    def document(self, api_version: str) -> dict[str, Any] | None:
-        """With the schemas of a group and version (``apps/v1``) in ``components.schemas``, and without the paths.
+    def get_document(self, api_version: str) -> dict[str, Any] | None:
+        """Return the document for an API version such as `apps/v1`, reduced to `components.schemas`.
 
-        ``None`` when the server refuses it or has none.
-
-        :raises ClusterError: as ``Client.request``, but for a refusal.
+        The result is `None` if the API server rejects the request or has no such document.
         """
         with self._lock:
             if api_version not in self._documents:
-                self._documents[api_version] = self._read(api_version)
+                self._documents[api_version] = self._fetch(api_version)
             return self._documents[api_version]
 
-    def _read(self, api_version: str) -> dict[str, Any] | None:
+    def _fetch(self, api_version: str) -> dict[str, Any] | None:
         root = "apis" if "/" in api_version else "api"
         try:
-            body = self._client.get(f"/openapi/v3/{root}/{quote(api_version)}").body
+            document = self._client.get(f"/openapi/v3/{root}/{quote(api_version)}").body
         except ApiError:
             return None
-        schemas = mapping_of(mapping_of(body).get("components")).get("schemas")
+        schemas = as_dict(as_dict(document).get("components")).get("schemas")
         return {"components": {"schemas": schemas}} if isinstance(schemas, dict) else None
 
 
-# Who a client is to the API server.
-
-
-_REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
-
-
-def user_of(client: Client) -> str:
-    """The name that the audit log has, too; empty when the server does not tell, as before Kubernetes 1.28.
-
-    :raises ClusterError: the server does not answer.
-    """
+def get_current_user(client: Client) -> str:
+    """Return the authenticated user name, or an empty string if SelfSubjectReview is unavailable (before 1.28)."""
     review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
     try:
-        return str(client.post(_REVIEWS, review).body["status"]["userInfo"]["username"])
+        return str(client.post(_SELF_SUBJECT_REVIEWS_PATH, review).body["status"]["userInfo"]["username"])
     except ApiError:
         return ""

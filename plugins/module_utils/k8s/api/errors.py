@@ -1,7 +1,8 @@
-"""What a refusal of the API server means, and whether the same request may succeed later.
+"""Classify and format API server errors.
 
-Everything here was seen on a real server (Kubernetes 1.37): the status alone tells little (a wrong manifest can be a
-500), the ``reason`` is often empty, and so the texts have to be read, too.
+Errors are also matched by message, because `reason` is often empty and the status code is ambiguous. For example, an
+invalid manifest can cause a 500. All patterns were observed on Kubernetes 1.37 or come from the validation code of
+Kubernetes 1.37 or earlier.
 """
 
 from __future__ import annotations
@@ -12,68 +13,39 @@ from dataclasses import dataclass
 from typing import Any
 
 from ...common.errors import ClusterError
-from ...common.text import shortened
-from ..manifest.objects import mapping_of
+from ...common.text import truncate
+from ..manifest.objects import as_dict
 
-# Whether the API server refuses a change only because a field of the object can't be changed once it is there.
-#
-# The word "invalid" tells nothing, and a refused value may say "immutable" itself: so the reason counts, the field, and
-# what is said of the value, but never the value. All texts were seen on a real server (Kubernetes 1.37) or stand in
-# ``apimachinery/pkg/api/validation`` and the validations of the kinds, of this version or of an older one.
+STORED_VERSIONS_FIELD = "status.storedVersions"
+"""The field that fails validation when a CRD drops a version in which objects may still be stored."""
 
+RBAC_DENIAL_PATTERN = re.compile(
+    r'User "(?P<user>[^"]*)" cannot (?P<verb>\S+) (?:resource "(?P<resource>[^"]*)"|path "(?P<path>[^"]*)")'
+    r'(?: in API group "(?P<group>[^"]*)")?(?: in the namespace "(?P<namespace>[^"]*)"| at the cluster scope)?'
+)
 
-_REASONS = frozenset({"", "FieldValueInvalid", "FieldValueForbidden"})
+_MAX_MESSAGE_LENGTH = 600
 
-_FIXED = re.compile(
+_IMMUTABLE_REASONS = frozenset({"", "FieldValueInvalid", "FieldValueForbidden"})
+_IMMUTABLE = re.compile(
     r"\bimmutable\b|\b(?:may |can ?)not (?:be )?(?:changed?|modified)\b|\bupdates to .* (?:is|are) forbidden"
-    # What a bare pod consists of.
+    # The containers of a Pod are fixed.
     r"|\bmay not add or remove containers\b"
-    # A volume claim only grows.
+    # A PVC cannot shrink.
     r"|\bcan ?not be less than (?:status\.capacity|previous value)"
-    # What a rule of a custom resource says that has no message of its own.
+    # The default message of a CEL transition rule in a CRD.
     r"|\bself == oldSelf$",
     re.DOTALL,
 )
-
-STORED_VERSIONS = "status.storedVersions"
-"""Where the server finds fault when a version leaves a CustomResourceDefinition in which objects may be stored."""
-
-_VALUE = "Invalid value: "
-
-
-def is_about_immutability(reason: str, field: str, message: str) -> bool:
-    """Of one cause of a refusal, its three parts as the server gives them.
-
-    What admission says carries no field, and is no word on what can be changed.
-    """
-    if not field or reason not in _REASONS:
-        return False
-    return field.startswith(STORED_VERSIONS) or bool(_FIXED.search(_without_value(message)))
-
-
-def _without_value(message: str) -> str:
-    """What is said of a value: the text behind it, which is JSON, or of older servers a Go struct."""
-    _before, quoted, rest = message.partition(_VALUE)
-    if not quoted:
-        return message
-    try:
-        _value, end = json.JSONDecoder().raw_decode(rest)
-    except ValueError:
-        return rest.rpartition("}: " if "}: " in rest else ": ")[2]
-    return rest[end:].removeprefix(": ")
-
-
-_MESSAGE_LENGTH = 600
-
-_BAD_MANIFEST = ("failed to create typed patch object", "failed to convert new object")
+_INVALID_MANIFEST = ("failed to create typed patch object", "failed to convert new object")
 _TOO_LARGE = ("etcdserver: request is too large", "ResourceExhausted")
 _STORAGE_BUSY = ("etcdserver: leader changed", "etcdserver: no leader", "etcdserver: request timed out")
-_WEBHOOK = re.compile(r'failed calling webhook "([^"]*)"')
-_WEBHOOK_DOWN = ("failed calling webhook", "conversion webhook for")
-_NO_GROWTH = "only dynamically provisioned pvc can be resized"
+_WEBHOOK_NAME = re.compile(r'failed calling webhook "([^"]*)"')
+_WEBHOOK_UNAVAILABLE = ("failed calling webhook", "conversion webhook for")
+_PVC_NOT_RESIZABLE = "only dynamically provisioned pvc can be resized"
 _CONFLICT = re.compile(r'^conflict with "(.+?)"(?: with subresource "(.+?)")?(?: using (\S+))?')
-# From the beginning of a mapping, list or Go struct that a message quotes, as JSON (maybe within quotes) or in Go's
-# way, to the last bracket that may end it: brackets within its texts can't be told from its own.
+# A map, list or struct in JSON (possibly quoted) or Go syntax. The match extends to the last possible closing bracket,
+# because brackets inside string values cannot be distinguished from structural ones.
 _STRUCTURE = re.compile(
     r"""(?:\{\\*"|\[\\*\{|(?<=value:\ )\[|map\[[^\]\s:]{0,99}:|map\[\w*\][^{]{0,20}\{|\[\][\w.]{1,99}\{
         |(?<!\w)&?\w+\.\w+\{)
@@ -82,15 +54,11 @@ _STRUCTURE = re.compile(
 )
 _REMOVED_VERSION = re.compile(r"request to convert CR to an invalid group/version: (\S+)")
 _TYPED_SCALAR = re.compile(r"&value\.valueUnstructured\{Value:([^{}\[\]]*)\}")
-REFUSED_RIGHT = re.compile(
-    r'User "(?P<user>[^"]*)" cannot (?P<verb>\S+) (?:resource "(?P<resource>[^"]*)"|path "(?P<path>[^"]*)")'
-    r'(?: in API group "(?P<group>[^"]*)")?(?: in the namespace "(?P<namespace>[^"]*)"| at the cluster scope)?'
-)
 
 
 @dataclass(frozen=True, slots=True)
-class Cause:
-    """One of the reasons in a refusal; each part may be empty."""
+class StatusCause:
+    """An entry in `details.causes` of a `Status`. Any attribute can be empty."""
 
     reason: str
     message: str
@@ -99,9 +67,11 @@ class Cause:
 
 @dataclass(frozen=True, slots=True)
 class FieldConflict:
-    """A field that another manager owns. ``field`` is for display: the server does not escape dots in keys.
+    """A field that another field manager owns.
 
-    ``version`` is empty for a manager that applies, ``subresource`` for the object itself.
+    Attributes:
+        field: The field path, for display only. The API server does not escape dots in keys.
+        version: The API version that the manager used. It is empty if the manager uses server-side apply.
     """
 
     manager: str
@@ -111,11 +81,12 @@ class FieldConflict:
 
 
 class ApiError(ClusterError):
-    """A refusal (status 400 and above). Its message is the server's, in one line; secrets are masked by the caller.
+    """A response with status 400 or higher. The caller must redact secrets from the message.
 
-    :ivar reason: the server's word for it, such as ``Conflict``; it is empty more often than documented.
-    :ivar details: the server's ``details`` (name, kind, group, uid), empty if it gave none.
-    :ivar is_status: whether the answer was a Kubernetes ``Status``; what is missing altogether answers in plain text.
+    Attributes:
+        reason: The `reason` of the `Status`, such as `Conflict`. It is often empty.
+        details: The `details` of the `Status` (name, kind, group, uid), if any.
+        is_status: True if the body is a `Status`. The response for an unknown path is plain text.
     """
 
     def __init__(
@@ -125,217 +96,244 @@ class ApiError(ClusterError):
         self.method = method
         self.path = path
         self.retry_after = retry_after
-        self.is_status = isinstance(body, dict) and body.get("kind") == "Status"
-        content = mapping_of(body)
+        content = as_dict(body)
+        self.is_status = content.get("kind") == "Status"
         self.reason: str = content.get("reason") or ""
         self.details: dict[str, Any] = content.get("details") or {}
         self.causes = [
-            Cause(cause.get("reason") or "", cause.get("message") or "", cause.get("field") or "")
+            StatusCause(cause.get("reason") or "", cause.get("message") or "", cause.get("field") or "")
             for cause in self.details.get("causes") or []
         ]
-        self.text: str = content.get("message") or (body if isinstance(body, str) else "")
-        self.outcome_unknown = status >= 500 and self.retryable and not self.nothing_done
-        super().__init__(self._sentence(), hint=self._advice())
-
-    def _sentence(self) -> str:
-        address = self.path.partition("?")[0]
-        if self.kind_not_served:
-            text = f"the API server does not serve {address}"
-        elif self.api_down:
-            text = f"the server behind {address} does not answer"
-        elif conflicts := self.conflict_fields:
-            text = "fields are owned by others: " + ", ".join(f"{one.field} by {one.manager}" for one in conflicts)
-        elif right := REFUSED_RIGHT.search(self.text) if self.forbidden else None:
-            what = right["path"] or ".".join(filter(None, (right["resource"], right["group"])))
-            where = f" in namespace {right['namespace']}" if right["namespace"] else ""
-            text = f'user "{right["user"]}" may not {right["verb"]} {what}{where}'
-        elif self.status == 422 and any(cause.field for cause in self.causes):
-            text = ", ".join(map(_told, self.causes))
-        else:
-            text = _without_structures(self.text) or f"the API server answered {self.status} to {self.method} {address}"
-        return shortened(" ".join(text.split()).rstrip("."), _MESSAGE_LENGTH)
-
-    def _advice(self) -> str:
-        if self.forbidden:
-            return "grant that right, or run as a user who has it"
-        if self.terminating_namespace:
-            return "wait until the namespace is gone, or find out which finalizer holds it"
-        if self.webhook_unavailable:
-            return "see whether the pods behind that webhook are running"
-        if self.too_large:
-            return "split the object; etcd takes about 1.5 MB"
-        return ""
-
-    def _says(self, *texts: str) -> bool:
-        return any(text in self.text for text in texts)
+        self.server_message: str = content.get("message") or (body if isinstance(body, str) else "")
+        self.outcome_unknown = status >= 500 and self.is_retryable and not self.is_rejected_before_processing
+        super().__init__(self._format_message(), hint=self._get_hint())
 
     @property
-    def not_found(self) -> bool:
-        """The object is missing; its kind is served, and its namespace exists as far as this tells."""
-        return self.status == 404 and not self.kind_not_served and not self.not_found_namespace
+    def is_not_found(self) -> bool:
+        """True if the object does not exist. False if the 404 is caused by a missing kind or namespace."""
+        return self.status == 404 and not self.is_kind_not_served and not self.missing_namespace
 
     @property
-    def not_found_namespace(self) -> str:
-        """Name of the namespace that an object should be in and that does not exist, else empty."""
+    def missing_namespace(self) -> str:
+        """The name of the object's namespace if that namespace does not exist, or an empty string."""
         name: str = self.details.get("name") or ""
-        about_namespace = self.details.get("kind") == "namespaces" and not self.details.get("group")
-        asked_for_it = self.path.partition("?")[0].endswith(f"/api/v1/namespaces/{name}")
-        return name if self.status == 404 and about_namespace and not asked_for_it else ""
+        is_namespace = self.details.get("kind") == "namespaces" and not self.details.get("group")
+        is_request_target = self.path.partition("?")[0].endswith(f"/api/v1/namespaces/{name}")
+        return name if self.status == 404 and is_namespace and not is_request_target else ""
 
     @property
-    def kind_not_served(self) -> bool:
-        """Group, version or kind is unknown to the server: it says so in plain text, or without naming an object."""
+    def is_kind_not_served(self) -> bool:
+        """True if the group, version or kind is unknown. Such a 404 is plain text or does not name an object."""
         return self.status == 404 and not (self.is_status and self.details.get("name"))
 
     @property
-    def already_exists(self) -> bool:
+    def is_already_exists(self) -> bool:
+        """True if an object with the same name already exists."""
         return self.status == 409 and self.reason == "AlreadyExists"
 
     @property
-    def conflict_fields(self) -> list[FieldConflict]:
-        """The fields that an unforced apply would have taken from other managers."""
-        owned = [cause for cause in self.causes if cause.reason == "FieldManagerConflict"]
-        found = [(cause, _CONFLICT.match(cause.message)) for cause in owned]
-        return [FieldConflict(match[1], cause.field, match[2] or "", match[3] or "") for cause, match in found if match]
+    def field_conflicts(self) -> list[FieldConflict]:
+        """The field ownership conflicts that made a server-side apply fail."""
+        return [
+            FieldConflict(match[1], cause.field, match[2] or "", match[3] or "")
+            for cause in self.causes
+            if cause.reason == "FieldManagerConflict" and (match := _CONFLICT.match(cause.message))
+        ]
 
     @property
-    def precondition_failed(self) -> bool:
-        """The object is not the one, or not in the state, that the request was made for (uid or resourceVersion)."""
+    def is_precondition_failed(self) -> bool:
+        """True if the UID or resourceVersion in the request does not match the live object."""
         if self.status == 409:
-            return not (self.already_exists or self.conflict_fields or self.quota_contended)
+            return not (self.is_already_exists or self.field_conflicts or self.is_quota_conflict)
         return self.status == 422 and any(cause.field == "metadata.uid" for cause in self.causes)
 
     @property
     def immutable_fields(self) -> list[str]:
-        """Fields that can't be changed on the existing object; it would have to be replaced.
-
-        There may be more that is wrong with it, see ``faults``.
-        """
-        if self.status == 403 and self._says(_NO_GROWTH):
+        """The fields that cannot be changed without recreating the object. See also `validation_causes`."""
+        if self.status == 403 and self._mentions(_PVC_NOT_RESIZABLE):
             return ["spec.resources.requests.storage"]
-        if self.status != 422 or self.precondition_failed:
+        if self.status != 422 or self.is_precondition_failed:
             return []
-        found = ("spec.versions" if _is_stored(cause) else cause.field for cause in self.causes if _is_fixed(cause))
-        return list(dict.fromkeys(found))
+        causes = filter(_is_immutable, self.causes)
+        return list(dict.fromkeys("spec.versions" if _is_stored_version(cause) else cause.field for cause in causes))
 
     @property
-    def faults(self) -> list[Cause]:
-        """Causes that have nothing to do with what can be changed in place."""
-        return [cause for cause in self.causes if not _is_fixed(cause)]
+    def validation_causes(self) -> list[StatusCause]:
+        """The causes that are not about immutable fields."""
+        return [cause for cause in self.causes if not _is_immutable(cause)]
 
     @property
-    def stored_versions(self) -> list[str]:
-        """Versions that the new CustomResourceDefinition lacks although objects may still be stored in them."""
-        quoted = (re.match(r'Invalid value: "([^"]*)"', cause.message) for cause in self.causes if _is_stored(cause))
-        return [found[1] for found in quoted if found]
+    def missing_stored_versions(self) -> list[str]:
+        """The versions that the new CRD drops although objects may still be stored in them."""
+        causes = filter(_is_stored_version, self.causes)
+        return [match[1] for cause in causes if (match := re.match(r'Invalid value: "([^"]*)"', cause.message))]
 
     @property
-    def forbidden(self) -> bool:
-        """A right is missing; quotas, admission and terminating namespaces, which also answer 403, are not meant."""
-        return self.status == 403 and (not self.is_status or bool(REFUSED_RIGHT.search(self.text)))
+    def is_forbidden(self) -> bool:
+        """True if a permission is missing. This excludes a 403 from a quota, admission or a terminating namespace."""
+        return self.status == 403 and (not self.is_status or bool(RBAC_DENIAL_PATTERN.search(self.server_message)))
 
     @property
-    def denied_by_policy(self) -> bool:
-        """An admission webhook or a ValidatingAdmissionPolicy refused the object."""
-        return self.status >= 400 and self._says("denied the request", "denied request:")
+    def is_admission_denied(self) -> bool:
+        """True if an admission webhook or a ValidatingAdmissionPolicy denied the request."""
+        return self.status >= 400 and self._mentions("denied the request", "denied request:")
 
     @property
-    def terminating_namespace(self) -> bool:
+    def is_namespace_terminating(self) -> bool:
+        """True if the object's namespace is being deleted."""
         return self.status == 403 and any(cause.reason == "NamespaceTerminating" for cause in self.causes)
 
     @property
-    def too_large(self) -> bool:
-        return self.status == 413 or (self.status == 500 and self._says(*_TOO_LARGE))
+    def is_too_large(self) -> bool:
+        """True if the object exceeds the size limit of the API server or etcd."""
+        return self.status == 413 or (self.status == 500 and self._mentions(*_TOO_LARGE))
 
     @property
-    def is_bad_manifest(self) -> bool:
-        """The object as written can't be accepted by this server, however often it is sent."""
-        if self.too_large or self.status == 400 or (self.status == 500 and self._says(*_BAD_MANIFEST)):
+    def is_invalid_manifest(self) -> bool:
+        """True if the API server can never accept the manifest as written."""
+        if self.is_too_large or self.status == 400 or (self.status == 500 and self._mentions(*_INVALID_MANIFEST)):
             return True
-        fixed = self.immutable_fields and not self.faults
-        return self.status == 422 and not (self.precondition_failed or self.denied_by_policy or fixed)
+        only_immutable = self.immutable_fields and not self.validation_causes
+        return self.status == 422 and not (self.is_precondition_failed or self.is_admission_denied or only_immutable)
 
     @property
-    def removed_version(self) -> str:
-        """An API version in the object's managed fields that its kind does not have any more, else empty.
+    def removed_api_version(self) -> str:
+        """An API version in the object's `managedFields` that the CRD no longer defines, or an empty string.
 
-        Then every apply fails, until that entry is put right; other writes do not (observed).
+        Every server-side apply fails until that entry is fixed. Other writes still succeed.
         """
-        found = _REMOVED_VERSION.search(self.text) if self.status == 500 else None
-        return found[1] if found else ""
+        match = _REMOVED_VERSION.search(self.server_message) if self.status == 500 else None
+        return match[1] if match else ""
 
     @property
-    def webhook_unavailable(self) -> bool:
-        return self.status == 500 and self._says(*_WEBHOOK_DOWN)
+    def is_webhook_unavailable(self) -> bool:
+        """True if the API server could not call an admission or conversion webhook."""
+        return self.status == 500 and self._mentions(*_WEBHOOK_UNAVAILABLE)
 
     @property
-    def webhook(self) -> str:
-        """The name of the admission webhook that could not be called; empty when it is not about one."""
-        found = _WEBHOOK.search(self.text) if self.webhook_unavailable else None
-        return found[1] if found else ""
+    def webhook_name(self) -> str:
+        """The name of the unavailable admission webhook, or an empty string."""
+        match = _WEBHOOK_NAME.search(self.server_message) if self.is_webhook_unavailable else None
+        return match[1] if match else ""
 
     @property
-    def quota_contended(self) -> bool:
-        """Two requests at the same moment wanted to count an object on one ResourceQuota, and this one lost."""
-        about_quota = self.details.get("kind") == "resourcequotas" and "/resourcequotas/" not in self.path
-        return self.status == 409 and self.reason == "Conflict" and about_quota
+    def is_quota_conflict(self) -> bool:
+        """True if the request conflicted with a concurrent request while updating ResourceQuota usage."""
+        is_quota_update = self.details.get("kind") == "resourcequotas" and "/resourcequotas/" not in self.path
+        return self.status == 409 and self.reason == "Conflict" and is_quota_update
 
     @property
-    def retryable(self) -> bool:
-        """Whether the same request may succeed a little later."""
-        if self.status in (429, 502, 503, 504) or self.webhook_unavailable or self.quota_contended:
+    def is_retryable(self) -> bool:
+        """True if the same request may succeed later."""
+        if self.status in (429, 502, 503, 504) or self.is_webhook_unavailable or self.is_quota_conflict:
             return True
-        return self.status == 500 and not (self.is_bad_manifest or self.removed_version)
+        return self.status == 500 and not (self.is_invalid_manifest or self.removed_api_version)
 
     @property
-    def is_final(self) -> bool:
-        """Whether the server refused what was asked; else it failed over it, or may do it later."""
-        return not self.retryable and (self.status < 500 or self.is_bad_manifest)
+    def is_permanent(self) -> bool:
+        """True if the API server rejected the request, as opposed to failing to process it."""
+        return not self.is_retryable and (self.status < 500 or self.is_invalid_manifest)
 
     @property
-    def api_down(self) -> bool:
-        """An aggregated API whose own server is down; this server is not."""
-        return self.status == 503 and self.text.strip() == "service unavailable"
+    def is_aggregated_api_unavailable(self) -> bool:
+        """True if the extension server behind an aggregated API is unavailable."""
+        return self.status == 503 and self.server_message.strip() == "service unavailable"
 
     @property
-    def seldom_mends(self) -> bool:
-        """Retryable, but a few tries tell: a webhook, a conversion webhook or an aggregated API is down."""
-        return self.webhook_unavailable or self.api_down or self._says("storage is (re)initializing")
+    def is_backend_unavailable(self) -> bool:
+        """True if a webhook, an aggregated API or the storage for a kind is unavailable."""
+        initializing = self._mentions("storage is (re)initializing")
+        return self.is_webhook_unavailable or self.is_aggregated_api_unavailable or initializing
 
     @property
-    def unexplained(self) -> bool:
-        """Retryable, but a second and a third try tell: the server failed and does not say that it is busy."""
-        busy = self.reason in ("ServerTimeout", "Timeout") or self._says(*_STORAGE_BUSY)
-        return self.status == 500 and self.retryable and not (busy or self.webhook_unavailable)
+    def is_unknown_internal_error(self) -> bool:
+        """True for a retryable 500 that is not caused by a timeout, a busy etcd or a webhook."""
+        busy = self.reason in ("ServerTimeout", "Timeout") or self._mentions(*_STORAGE_BUSY)
+        return self.status == 500 and self.is_retryable and not (busy or self.is_webhook_unavailable)
 
     @property
-    def nothing_done(self) -> bool:
-        """The server rejected the request before it did anything, so even a create may be repeated."""
-        refused = self.status == 429 or self.webhook_unavailable or self.quota_contended
-        return refused or (self.retryable and self.retry_after is not None)
+    def is_rejected_before_processing(self) -> bool:
+        """True if the request had no effect, so even a create request is safe to retry."""
+        rejected = self.status == 429 or self.is_webhook_unavailable or self.is_quota_conflict
+        return rejected or (self.is_retryable and self.retry_after is not None)
+
+    def _format_message(self) -> str:
+        path = self.path.partition("?")[0]
+        if self.is_kind_not_served:
+            message = f"the API server does not serve {path}"
+        elif self.is_aggregated_api_unavailable:
+            message = f"the aggregated API for {path} is unavailable"
+        elif conflicts := self.field_conflicts:
+            fields = ", ".join(f"{conflict.field} is owned by {conflict.manager}" for conflict in conflicts)
+            message = f"field ownership conflict: {fields}"
+        elif denial := RBAC_DENIAL_PATTERN.search(self.server_message) if self.is_forbidden else None:
+            resource = denial["path"] or ".".join(filter(None, (denial["resource"], denial["group"])))
+            scope = f" in namespace {denial['namespace']}" if denial["namespace"] else ""
+            message = f'user "{denial["user"]}" cannot {denial["verb"]} {resource}{scope}'
+        elif self.status == 422 and any(cause.field for cause in self.causes):
+            message = ", ".join(map(_format_cause, self.causes))
+        else:
+            fallback = f"the API server returned {self.status} for {self.method} {path}"
+            message = _elide_structures(self.server_message) or fallback
+        return truncate(" ".join(message.split()).rstrip("."), _MAX_MESSAGE_LENGTH)
+
+    def _get_hint(self) -> str:
+        if self.is_forbidden:
+            return "grant the permission, or run as a user who has it"
+        if self.is_namespace_terminating:
+            return "wait until the namespace is deleted, or check which finalizers block its deletion"
+        if self.is_webhook_unavailable:
+            return "check that the webhook's pods are running"
+        if self.is_too_large:
+            return "split the object to fit the etcd limit of about 1.5 MB"
+        return ""
+
+    def _mentions(self, *phrases: str) -> bool:
+        return any(phrase in self.server_message for phrase in phrases)
 
 
-def _is_fixed(cause: Cause) -> bool:
-    return is_about_immutability(cause.reason, cause.field, cause.message)
+def is_immutable_field_cause(reason: str, field: str, message: str) -> bool:
+    """Return True if a `Status` cause reports a change to an immutable field.
 
-
-def _is_stored(cause: Cause) -> bool:
-    return cause.field.startswith(STORED_VERSIONS)
-
-
-def _told(cause: Cause) -> str:
-    """``field: message``, without the offending value when it is a structure."""
-    message = _without_structures(cause.message.partition("\n@@ ")[0])
-    message = re.sub(r'^Invalid value: "?\{…\}"?: ', "", message)
-    # The server's word for "the object as a whole".
-    field = cause.field if cause.field != "[]" else ""
-    return f"{field}: {message}" if field else message
-
-
-def _without_structures(text: str) -> str:
-    """A message that quotes no mapping and no list.
-
-    A refused pod template would be quoted as a whole, with everything that stands in its ``env``; a merge patch with
-    an unknown field, too (observed), also that of a Secret.
+    Causes without a field come from admission control and never match. The rejected value is excluded from matching,
+    because it may contain the word "immutable".
     """
-    return _STRUCTURE.sub("{…}", _TYPED_SCALAR.sub(r"\1", text))
+    if not field or reason not in _IMMUTABLE_REASONS:
+        return False
+    return field.startswith(STORED_VERSIONS_FIELD) or bool(_IMMUTABLE.search(_strip_value(message)))
+
+
+def _is_immutable(cause: StatusCause) -> bool:
+    return is_immutable_field_cause(cause.reason, cause.field, cause.message)
+
+
+def _is_stored_version(cause: StatusCause) -> bool:
+    return cause.field.startswith(STORED_VERSIONS_FIELD)
+
+
+def _strip_value(message: str) -> str:
+    """Return the explanation after the rejected value. The value is JSON, or a Go struct on older API servers."""
+    _, separator, rest = message.partition("Invalid value: ")
+    if not separator:
+        return message
+    try:
+        _value, end = json.JSONDecoder().raw_decode(rest)
+    except ValueError:
+        return rest.rpartition("}: " if "}: " in rest else ": ")[2]
+    return rest[end:].removeprefix(": ")
+
+
+def _format_cause(cause: StatusCause) -> str:
+    message = _elide_structures(cause.message.partition("\n@@ ")[0])
+    message = re.sub(r'^Invalid value: "?\{…\}"?: ', "", message)
+    # The API server uses "[]" for the whole object.
+    return message if cause.field in ("", "[]") else f"{cause.field}: {message}"
+
+
+def _elide_structures(message: str) -> str:
+    """Replace the maps and lists in a message with a placeholder, because their values may be secret.
+
+    API server errors contain a rejected pod template in full, including `env`. An error for a merge patch with an
+    unknown field contains the whole patch, even for a Secret.
+    """
+    return _STRUCTURE.sub("{…}", _TYPED_SCALAR.sub(r"\1", message))

@@ -1,8 +1,8 @@
-"""Kubeconfig files as they lie on the disk: several as one, some encrypted with ansible-vault, and never their content.
+"""Load and merge kubeconfig files, including files that are encrypted with ansible-vault.
 
-Merged as kubectl does it (https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/): of
-entries with one name, and of current contexts, the first counts, and paths are relative to the file that they stand in.
-The ``kubernetes`` package has the last context count, and looks for a user's files beside those of the cluster.
+Merging follows kubectl (https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/): the
+first file to define a name or `current-context` wins, and a path is relative to the file that contains it. The
+`kubernetes` library differs: it uses the last `current-context` and resolves user paths against the cluster's file.
 """
 
 from __future__ import annotations
@@ -15,24 +15,29 @@ from pathlib import Path
 from typing import Any
 
 from ...common.errors import CredentialError
+from ..manifest.objects import as_dict
 
 try:
     import yaml
     from kubernetes.config.kube_config import ConfigNode
-except ImportError:  # pragma: no cover  (the module's edge reports it)
+except ImportError:  # pragma: no cover  (the entry point reports missing libraries)
     pass
 
-_KINDS = ("clusters", "contexts", "users")
-_PATHS = {"cluster": ("certificate-authority",), "user": ("client-certificate", "client-key", "tokenFile")}
 VAULT_HEADER = "$ANSIBLE_VAULT;"
-# Far more than any path, and less than what is in a kubeconfig.
-_LONGEST_PATH = 500
+
+_SECTIONS = ("clusters", "contexts", "users")
+_PATH_FIELDS = {"cluster": ("certificate-authority",), "user": ("client-certificate", "client-key", "tokenFile")}
+# Longer than any realistic path and shorter than an encoded kubeconfig.
+_MAX_PATH_LENGTH = 500
 
 
 @dataclass(frozen=True)
 class KubeconfigFiles:
-    """:ivar merged: the one that all files are together, for the package's loader.
-    :ivar contents: by path, what is in each file; the loader changes it when a login is renewed.
+    """A set of merged kubeconfig files.
+
+    Attributes:
+        merged: The merged configuration, as a `ConfigNode` for the `kubernetes` loader.
+        contents: The content of each unencrypted file, by path. A token refresh modifies this content.
     """
 
     merged: Any
@@ -40,85 +45,105 @@ class KubeconfigFiles:
     _saved: dict[str, Any]
 
     @classmethod
-    def read(cls, paths: Iterable[str], decrypted: Mapping[str, str]) -> KubeconfigFiles:
-        """:param decrypted: the plain text of encrypted files, by path.
+    def load(cls, paths: Iterable[str], decrypted: Mapping[str, str]) -> KubeconfigFiles:
+        """Read and merge the files. `decrypted` maps the path of each encrypted file to its plaintext.
 
-        :raises CredentialError: a file is encrypted, or no kubeconfig. :raises yaml.YAMLError: it is not YAML.
-        :raises OSError: it can't be read.
-        :raises ConfigException: an entry has no name.
+        Raises:
+            CredentialError: A file was not decrypted or is not a kubeconfig.
+            OSError: A file cannot be read.
+            yaml.YAMLError: A file is not valid YAML.
+            ConfigException: An entry has no name.
         """
-        merged: dict[str, Any] = {kind: [] for kind in _KINDS}
+        merged: dict[str, Any] = {section: [] for section in _SECTIONS}
         contents: dict[str, Any] = {}
-        first = ""
+        first_file = ""
         for path in paths:
-            place = str(Path(path).expanduser())
-            content = yaml.safe_load(text_of(path, decrypted)) or {}
+            file = str(Path(path).expanduser())
+            content = yaml.safe_load(read_plaintext(path, decrypted)) or {}
             if not isinstance(content, dict):
-                raise CredentialError("is no kubeconfig", subject=path, hint="give the right file")
-            first = first or place
-            for kind in _KINDS:
-                for entry in content.get(kind) or []:
-                    node = ConfigNode(f"{place}/{kind}", _with_whole_paths(entry, place), place)
-                    if all(node["name"] != known["name"] for known in merged[kind]):
-                        merged[kind].append(node)
+                raise CredentialError("the file is not a valid kubeconfig", subject=path, hint="check the path")
+            first_file = first_file or file
+            for section in _SECTIONS:
+                for entry in content.get(section) or []:
+                    node = ConfigNode(f"{file}/{section}", _with_absolute_paths(entry, file), file)
+                    if all(node["name"] != existing["name"] for existing in merged[section]):
+                        merged[section].append(node)
             for name, value in content.items():
-                if name not in _KINDS and not merged.get(name):
+                if name not in _SECTIONS and not merged.get(name):
                     merged[name] = value
             if path not in decrypted:
-                contents[place] = content
-        return cls(ConfigNode(first, merged, first), contents, copy.deepcopy(contents))
+                contents[file] = content
+        return cls(ConfigNode(first_file, merged, first_file), contents, copy.deepcopy(contents))
+
+    def extract(self, path: str, names: Mapping[str, str]) -> str:
+        """Return a YAML kubeconfig with only the named entries that the file at `path` contributes to the merge.
+
+        `names` maps a section (`clusters`, `contexts` or `users`) to the name of the entry to keep.
+        """
+        file = str(Path(path).expanduser())
+        content = {
+            section: [
+                node.value
+                for node in self.merged.value[section]
+                if node.path == file and str(as_dict(node.value).get("name")) == name
+            ]
+            for section, name in names.items()
+        }
+        return yaml.safe_dump(content)
 
     def save_changes(self) -> None:
-        """Write the files of which something changed; never in the place of an encrypted one."""
+        """Write modified files back to disk. Encrypted files are never overwritten."""
         for path, content in self.contents.items():
             if content != self._saved[path]:
                 Path(path).write_text(yaml.safe_dump(content, default_flow_style=False))
                 self._saved[path] = copy.deepcopy(content)
 
 
-def _with_whole_paths(entry: Any, file: str) -> Any:
-    """An entry of a file with its paths absolute; all other parts are the same objects, which the loader may change."""
-    folder = Path(file).absolute().parent
-
-    def part(value: Any, names: Iterable[str]) -> Any:
-        if not isinstance(value, dict):
-            return value
-        return {name: str(folder / one) if name in names and one else one for name, one in value.items()}
-
-    if not isinstance(entry, dict):
-        return entry
-    made = {name: part(value, _PATHS.get(name, ())) for name, value in entry.items()}
-    user = made.get("user")
-    program = user.get("exec") if isinstance(user, dict) else None
-    # One without a slash is looked for in PATH.
-    if isinstance(program, dict) and "/" in str(program.get("command")):
-        made["user"]["exec"] = part(program, ("command",))
-    return made
-
-
-def text_of(path: str, decrypted: Mapping[str, str]) -> str:
-    """What is in a file.
-
-    :raises CredentialError: it is encrypted, and nobody decrypted it. :raises OSError: it can't be read.
-    """
+def read_plaintext(path: str, decrypted: Mapping[str, str]) -> str:
+    """Return the content of a file, from `decrypted` if the file is encrypted."""
     if path in decrypted:
         return decrypted[path]
     text = Path(path).expanduser().read_text()
     if text.startswith(VAULT_HEADER):
         raise CredentialError(
-            "is encrypted with ansible-vault, and was not decrypted",
+            "the file is encrypted with ansible-vault and was not decrypted",
             subject=path,
-            hint="give it as an option of a task whose connection is local, with the vault's password, or decrypt it",
+            hint="pass the file as a task option over a local connection with the vault password, or decrypt the file",
         )
     return text
 
 
-def refuse_content(paths: Any) -> None:
-    """:raises CredentialError: this is what stands in a kubeconfig, and no path; none of it is repeated."""
-    text = paths if isinstance(paths, str) else "{"
-    if "\n" in text or text.lstrip().startswith("{") or any(len(one) > _LONGEST_PATH for one in text.split(os.pathsep)):
+def reject_inline_kubeconfig(paths: Any) -> None:
+    """Raise `CredentialError` if the value is kubeconfig content instead of a path. The error omits the value."""
+    if (
+        not isinstance(paths, str)
+        or "\n" in paths
+        or paths.lstrip().startswith("{")
+        or any(len(path) > _MAX_PATH_LENGTH for path in paths.split(os.pathsep))
+    ):
         raise CredentialError(
-            "expected the path of a file, and got something else, which is not shown",
+            "expected a file path (the value is hidden because it may contain credentials)",
             subject="kubeconfig",
-            hint="write the kubeconfig to a file with mode 0600, which ansible-vault may encrypt, and give its path",
+            hint="write the kubeconfig to a file with mode 0600, optionally encrypted with ansible-vault,"
+            " and pass its path",
         )
+
+
+def _with_absolute_paths(entry: Any, file: str) -> Any:
+    """Copy an entry and make its paths absolute. Nested values stay shared so that token refreshes can be saved."""
+    directory = Path(file).absolute().parent
+
+    def resolve(fields: Any, names: Iterable[str]) -> Any:
+        if not isinstance(fields, dict):
+            return fields
+        return {name: str(directory / value) if name in names and value else value for name, value in fields.items()}
+
+    if not isinstance(entry, dict):
+        return entry
+    resolved = {name: resolve(value, _PATH_FIELDS.get(name, ())) for name, value in entry.items()}
+    user = resolved.get("user")
+    plugin = user.get("exec") if isinstance(user, dict) else None
+    # A command without a slash is looked up in PATH.
+    if isinstance(plugin, dict) and "/" in str(plugin.get("command")):
+        resolved["user"]["exec"] = resolve(plugin, ("command",))
+    return resolved

@@ -1,7 +1,6 @@
-"""What the cluster holds of all add-ons: the metadata of every labelled object, one LIST per kind.
+"""List the metadata of all objects that have the add-on label, with one LIST per kind.
 
-Only metadata travels, so that the values of Secrets never enter this process. A kind that could not be listed is
-*incomplete*: that an object of it is missing here proves nothing.
+Only metadata is requested, so the `data` of Secrets is never transferred.
 """
 
 from __future__ import annotations
@@ -14,18 +13,13 @@ from typing import Any
 from ...common.names import OWNER_LABEL
 from ..manifest.objects import GroupKind, Manifest, ObjectKey
 from .client import Client
-from .discovery import Discovery, Resource, path_of
+from .discovery import ApiResource, Discovery, build_api_path
 from .errors import ApiError
 
 
 @dataclass(frozen=True, slots=True)
 class ObjectMetadata:
-    """The metadata of a live object.
-
-    :ivar generation: None for kinds that do not count changes of their spec.
-    :ivar deletion_timestamp: empty unless the object is being deleted.
-    :ivar managed_fields: the ownership entries as the server gives them.
-    """
+    """The metadata of a live object. `generation` is `None` for kinds that do not track it."""
 
     key: ObjectKey
     uid: str
@@ -39,8 +33,8 @@ class ObjectMetadata:
     managed_fields: list[dict[str, Any]] = field(default_factory=list)
 
     @classmethod
-    def of(cls, group: str, kind: str, manifest: Manifest) -> ObjectMetadata:
-        """From an object, or a ``PartialObjectMetadata``, whose own apiVersion and kind are not looked at."""
+    def from_manifest(cls, group: str, kind: str, manifest: Manifest) -> ObjectMetadata:
+        """Extract the metadata from a full object or a `PartialObjectMetadata`."""
         metadata = manifest["metadata"]
         return cls(
             ObjectKey(group, kind, metadata.get("namespace") or "", metadata["name"]),
@@ -56,88 +50,86 @@ class ObjectMetadata:
         )
 
     def to_json(self) -> list[Any]:
-        """A row in the order of the fields: there are many of these, and most of each is passed on as it is."""
+        """Serialize the metadata as a compact row in field order."""
         return [self.key.to_json(), *(getattr(self, name) for name in self.__slots__[1:])]
 
     @classmethod
     def from_json(cls, value: list[Any]) -> ObjectMetadata:
-        key, *others = value
-        return cls(ObjectKey.from_json(key), *others)
+        """Restore metadata from the output of `to_json`."""
+        return cls(ObjectKey.from_json(value[0]), *value[1:])
 
 
 @dataclass
 class Snapshot:
-    """All labelled objects of some kinds.
+    """The labeled objects of a set of kinds.
 
-    :ivar complete: the kinds of which ``objects`` has every object, a kind that the server does not serve included.
-    :ivar incomplete: ``group/kind`` to the reason why it could not be listed.
+    Attributes:
+        listed_kinds: The kinds for which `objects` is complete. This includes kinds that are not served.
+        list_errors: The error for each `group/kind` that could not be listed. Objects of these kinds may exist.
     """
 
     objects: dict[ObjectKey, ObjectMetadata] = field(default_factory=dict)
-    complete: set[GroupKind] = field(default_factory=set)
-    incomplete: dict[str, str] = field(default_factory=dict)
+    listed_kinds: set[GroupKind] = field(default_factory=set)
+    list_errors: dict[str, str] = field(default_factory=dict)
 
-    def unlisted(self) -> dict[GroupKind, str]:
-        """The incomplete kinds, with the reasons."""
-        parts = ((name.rpartition("/"), reason) for name, reason in self.incomplete.items())
+    def get_unlisted_kinds(self) -> dict[GroupKind, str]:
+        """Return `list_errors` keyed by group and kind."""
+        parts = ((name.rpartition("/"), reason) for name, reason in self.list_errors.items())
         return {(group, kind): reason for (group, _slash, kind), reason in parts}
 
     def to_json(self) -> dict[str, Any]:
+        """Serialize the snapshot."""
         return {
-            "objects": [one.to_json() for one in self.objects.values()],
-            "complete": sorted(map(list, self.complete)),
-            "incomplete": self.incomplete,
+            "objects": [metadata.to_json() for metadata in self.objects.values()],
+            "complete": sorted(map(list, self.listed_kinds)),
+            "incomplete": self.list_errors,
         }
 
     @classmethod
     def from_json(cls, value: dict[str, Any]) -> Snapshot:
+        """Restore a snapshot from the output of `to_json`."""
         objects = map(ObjectMetadata.from_json, value["objects"])
-        complete = {(group, kind) for group, kind in value["complete"]}
-        return cls({one.key: one for one in objects}, complete, value["incomplete"])
+        listed_kinds = {(group, kind) for group, kind in value["complete"]}
+        return cls({metadata.key: metadata for metadata in objects}, listed_kinds, value["incomplete"])
 
 
-def take(
-    client: Client,
-    discovery: Discovery,
-    group_kinds: Iterable[GroupKind],
-    workers: int = 8,
-) -> Snapshot:
-    """Lists the objects of these kinds that carry our label, whatever its value, in all namespaces.
+def take_snapshot(client: Client, discovery: Discovery, group_kinds: Iterable[GroupKind], workers: int = 8) -> Snapshot:
+    """List the objects of these kinds that belong to any add-on, in all namespaces.
 
-    :raises UnreachableError, CredentialError, ClusterError: as ``Client.request``, for what concerns every kind.
+    An error for one kind is stored in the snapshot. Connection and authentication errors are raised.
     """
     snapshot = Snapshot()
-    wanted: list[tuple[GroupKind, Resource]] = []
+    resources: list[tuple[GroupKind, ApiResource]] = []
     for group, kind in sorted(set(group_kinds)):
-        resource = discovery.preferred(group, kind)
-        if resource is None and discovery.group_is_stale(group):
-            snapshot.incomplete[f"{group}/{kind}"] = f"the server of API group {group} does not answer"
+        resource = discovery.find_preferred(group, kind)
+        if resource is None and discovery.is_group_stale(group):
+            snapshot.list_errors[f"{group}/{kind}"] = f"API group {group} is unavailable"
         elif resource is None:
-            snapshot.complete.add((group, kind))
+            snapshot.listed_kinds.add((group, kind))
         elif "list" not in resource.verbs:
-            snapshot.incomplete[f"{group}/{kind}"] = "this kind can't be listed"
+            snapshot.list_errors[f"{group}/{kind}"] = "the resource does not support the list verb"
         else:
-            wanted.append(((group, kind), resource))
+            resources.append(((group, kind), resource))
 
-    def read(resource: Resource) -> list[Manifest] | str:
-        """The items, or why there are none."""
+    def list_objects(resource: ApiResource) -> list[Manifest] | str:
+        """Return the items, or an error message."""
         try:
-            items, _version = client.list_all(path_of(resource), label_selector=OWNER_LABEL, metadata_only=True)
+            items, _version = client.list_all(build_api_path(resource), label_selector=OWNER_LABEL, metadata_only=True)
         except ApiError as error:
-            # Not served any more since discovery: then there are no such objects either.
-            return [] if error.kind_not_served else error.message
+            # If the kind was removed after discovery, its objects no longer exist either.
+            return [] if error.is_kind_not_served else error.message
         return items
 
-    with ThreadPoolExecutor(max_workers=max(1, min(workers, len(wanted)))) as pool:
-        results = list(pool.map(read, [resource for _group_kind, resource in wanted]))
-    for (group_kind, _resource), result in zip(wanted, results, strict=True):
+    with ThreadPoolExecutor(max_workers=max(1, min(workers, len(resources)))) as pool:
+        results = list(pool.map(list_objects, [resource for _group_kind, resource in resources]))
+    for (group_kind, _resource), result in zip(resources, results, strict=True):
         if isinstance(result, str):
-            snapshot.incomplete["/".join(group_kind)] = result
+            snapshot.list_errors["/".join(group_kind)] = result
             continue
-        snapshot.complete.add(group_kind)
+        snapshot.listed_kinds.add(group_kind)
         for item in result:
-            found = ObjectMetadata.of(*group_kind, item)
+            metadata = ObjectMetadata.from_manifest(*group_kind, item)
             # Some aggregated APIs ignore label selectors.
-            if OWNER_LABEL in found.labels:
-                snapshot.objects[found.key] = found
+            if OWNER_LABEL in metadata.labels:
+                snapshot.objects[metadata.key] = metadata
     return snapshot

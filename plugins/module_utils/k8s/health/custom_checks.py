@@ -1,4 +1,4 @@
-"""The ``ready`` entries of a definition: when objects of a kind count as ready, instead of what we know of the kind."""
+"""Evaluate the `ready` rules of an add-on definition, which replace the built-in readiness check for a kind."""
 
 from __future__ import annotations
 
@@ -6,17 +6,20 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ..manifest.jsonpath import JsonPath, as_text
-from ..manifest.objects import GroupKind, Manifest, mapping_of, mappings_of
+from ..manifest.jsonpath import JsonPath, format_scalar
+from ..manifest.objects import GroupKind, Manifest, as_dict, as_dict_list
+
+OUTDATED_STATUS_MESSAGE = "the controller has not observed the latest generation"
 
 
 @dataclass(frozen=True, slots=True)
 class ReadyRule:
-    """One entry. With neither ``condition`` nor ``path``, such objects are ready at once.
+    """One entry of `ready`.
 
-    :ivar group: ``None`` for the kind in whatever group.
-    :ivar condition: type of a condition, in whatever case, as for kubectl.
-    :ivar value: what the field has to be; ``None`` for anything.
+    Attributes:
+        group: The API group, or `None` to match any group.
+        condition: The condition type that must be true. It is case-insensitive, as in `kubectl wait`.
+        value: The required value at `path`, or `None` to accept any value.
     """
 
     kind: str
@@ -26,53 +29,60 @@ class ReadyRule:
     value: str | None = None
 
     @classmethod
-    def of(cls, entry: Mapping[str, Any]) -> ReadyRule:
-        """:raises ValueError: for a ``jsonPath`` that is none."""
+    def from_dict(cls, entry: Mapping[str, Any]) -> ReadyRule:
+        """Parse an entry. Raise `ValueError` if its `jsonPath` is invalid."""
         path = JsonPath.parse(entry["jsonPath"]) if "jsonPath" in entry else None
         return cls(entry["kind"], entry.get("group"), entry.get("condition", ""), path, entry.get("value"))
 
     @property
-    def at_once(self) -> bool:
+    def is_always_ready(self) -> bool:
+        """True if the rule has neither a condition nor a path to check."""
         return not self.condition and self.path is None
 
-    def is_about(self, group_kind: GroupKind) -> bool:
+    def applies_to(self, group_kind: GroupKind) -> bool:
+        """Return True if the rule matches this group and kind."""
         group, kind = group_kind
         return kind == self.kind and self.group in (None, group)
 
-    def lacking(self, manifest: Manifest) -> str:
-        """What the object lacks to be ready, empty when it is."""
+    def get_not_ready_message(self, manifest: Manifest) -> str:
+        """Return the reason why the object is not ready, or an empty string if it is ready."""
         if self.condition:
-            return self._condition_lacks(manifest)
-        return self._field_lacks(self.path, manifest) if self.path else ""
+            return self._check_condition(manifest)
+        return self._check_path(self.path, manifest) if self.path else ""
 
-    def _condition_lacks(self, manifest: Manifest) -> str:
-        wanted = self.condition.casefold()
-        conditions = mappings_of(mapping_of(manifest.get("status")).get("conditions"))
-        found = next((one for one in conditions if str(one.get("type")).casefold() == wanted), None)
-        if found is None:
-            return f"it has no condition {self.condition} yet"
-        generation, observed = manifest["metadata"].get("generation"), found.get("observedGeneration")
-        if isinstance(generation, int) and isinstance(observed, int) and observed < generation:
-            return "its controller has not seen the last change yet"
-        if found.get("status") == "True":
+    def _check_condition(self, manifest: Manifest) -> str:
+        conditions = as_dict_list(as_dict(manifest.get("status")).get("conditions"))
+        matches = (item for item in conditions if str(item.get("type")).casefold() == self.condition.casefold())
+        condition = next(matches, None)
+        if condition is None:
+            return f"condition {self.condition} is not set"
+        if is_status_outdated(condition, manifest["metadata"].get("generation")):
+            return OUTDATED_STATUS_MESSAGE
+        if condition.get("status") == "True":
             return ""
-        told = found.get("message") or found.get("reason") or ""
-        return f"{self.condition} is {found.get('status')}" + (f": {told}" if told else "")
+        detail = condition.get("message") or condition.get("reason")
+        return f"{self.condition} is {condition.get('status')}" + (f": {detail}" if detail else "")
 
-    def _field_lacks(self, path: JsonPath, manifest: Manifest) -> str:
-        values = path.values(manifest)
+    def _check_path(self, path: JsonPath, manifest: Manifest) -> str:
+        values = path.find_values(manifest)
         if not values:
-            return f"it has no {path.written} yet"
+            return f"{path.expression} is not set"
         if len(values) > 1:
-            return f"{path.written} leads to {len(values)} fields"
+            return f"{path.expression} matches {len(values)} fields"
         if self.value is None:
             return ""
-        text = as_text(values[0])
-        if text is None:
-            return f"{path.written} is no single value"
-        return "" if text.strip() == self.value.strip() else f"{path.written} is {text}, not {self.value}"
+        actual = format_scalar(values[0])
+        if actual is None:
+            return f"{path.expression} is not a scalar value"
+        return "" if actual.strip() == self.value.strip() else f"{path.expression} is {actual}, not {self.value}"
 
 
-def rules_about(rules: Iterable[ReadyRule], group_kind: GroupKind) -> list[ReadyRule]:
-    """Those for a kind. All of them have to hold."""
-    return [rule for rule in rules if rule.is_about(group_kind)]
+def filter_rules_by_kind(rules: Iterable[ReadyRule], group_kind: GroupKind) -> list[ReadyRule]:
+    """Return the rules that apply to a kind."""
+    return [rule for rule in rules if rule.applies_to(group_kind)]
+
+
+def is_status_outdated(status: Mapping[str, Any], generation: Any) -> bool:
+    """Return True if the `observedGeneration` of a status or condition is older than `generation`."""
+    observed = status.get("observedGeneration")
+    return isinstance(generation, int) and isinstance(observed, int) and observed < generation

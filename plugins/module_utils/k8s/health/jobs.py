@@ -1,4 +1,4 @@
-"""Waits for the Job or Pod of a hook to end, by watch and uid, and tells early when it never will."""
+"""Wait for a hook Job or Pod to finish, and fail early if it cannot start."""
 
 from __future__ import annotations
 
@@ -14,131 +14,140 @@ from ...common.errors import ClusterError
 from ...common.names import HOOK_LABEL
 from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts
 from ..api.client import Client
-from ..api.discovery import Resource, path_of
-from ..manifest.objects import Manifest, ObjectKey, mapping_of, mappings_of, resource_version_of
-from ..manifest.status import end_of
+from ..api.discovery import ApiResource, build_api_path
+from ..manifest.objects import Manifest, ObjectKey, as_dict, as_dict_list, get_resource_version
+from ..manifest.status import get_terminal_phase
 from .kstatus import Readiness
-from .pods import Hide, pods_of, trouble_of_pod
-from .watcher import Lines
+from .pods import RedactFunc, diagnose_pod, list_workload_pods
+from .watcher import WaitProgressReporter
 
-_START_SHARE = 0.25
-"""Of its time, a hook may spend so much on one obstacle to its start: a node may have to be added for it."""
+_STARTUP_FRACTION = 0.25
+"""The fraction of its timeout that a hook may stay blocked from starting, for example while a node is added."""
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
-    """``Vanished``: it is gone, and the server does not know any more in which state. ``reason`` is not masked.
+class JobResult:
+    """The result of waiting for a hook.
 
-    ``runs_on``: the wait was given up, and the Job or Pod may still end.
+    Attributes:
+        outcome: `Vanished` means that the object was deleted and its final state is unknown.
+        message: The cause of a failure. The caller must redact it.
+        still_running: True if the wait ended before the Job or Pod finished.
     """
 
     outcome: Literal["Succeeded", "Failed", "Vanished"]
-    reason: str = ""
-    runs_on: bool = False
+    message: str = ""
+    still_running: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
-    """Why a hook has not ended yet. It has failed when one ``obstacle`` lasts for ``patience`` seconds."""
+class JobProgress:
+    """The state of an unfinished hook. The hook fails if the same `blocker` lasts for `grace_period` seconds."""
 
-    text: str
-    obstacle: str = ""
-    patience: float = 0.0
+    message: str
+    blocker: str = ""
+    grace_period: float = 0.0
 
 
 @dataclass
-class HookWatch:
-    """:param since: a resourceVersion of the object. :param seconds: that it has to end.
+class JobWatcher:
+    """A watcher for one hook Job or Pod, identified by its UID.
 
-    :param on_pods: gets its pods whenever they are looked at; a Job that gives up may delete them, with their logs.
-    :param hide: masks what pods say, before that is shortened.
+    Attributes:
+        resource_version: Any known resourceVersion of the object.
+        on_pods: Receives the pods on every check, because a failed Job may delete its pods and their logs.
+        redact: Redacts pod messages before they are truncated.
     """
 
     client: Client
-    resource: Resource
+    resource: ApiResource
     key: ObjectKey
     uid: str
-    since: str
+    resource_version: str
     addon: str
-    seconds: float
+    timeout: float
     stop: threading.Event
-    progress: Callable[[str], None]
+    on_progress: Callable[[str], None]
     on_pods: Callable[[list[Manifest]], None]
-    hide: Hide
+    redact: RedactFunc
     timeouts: Timeouts = DEFAULT_TIMEOUTS
 
-    def wait(self) -> Ending:
-        """:raises ClusterError: the object can't be read."""
-        lines = Lines(self.progress, self.timeouts)
-        obstacle, met = "", 0.0
+    def wait(self) -> JobResult:
+        """Wait until the hook finishes, is blocked or times out. Raise `ClusterError` if it cannot be read."""
+        reporter = WaitProgressReporter(self.on_progress, self.timeouts)
+        blocker, blocked_since = "", 0.0
         while True:
-            live = self._look()
+            live = self._read()
             if live is None:
-                last = self._listen()
-                return self._ending(last) if last else Ending("Vanished")
-            if end_of(live):
-                return self._ending(live)
-            standing = standing_of(live, self._pods(live), self._refusal, self.seconds, self.hide, self.timeouts)
-            if standing.obstacle != obstacle:
-                obstacle, met = standing.obstacle, lines.elapsed
-            if obstacle and lines.elapsed - met >= standing.patience:
-                return Ending("Failed", standing.text, runs_on=True)
-            if lines.elapsed >= self.seconds or self.stop.is_set():
-                late = f"not done after {self.seconds:.0f} s (hookTimeout): {standing.text}"
-                return Ending("Failed", late, runs_on=True)
-            lines.tell({self.key: Readiness("waiting", standing.text)})
-            if last := self._listen():
-                return self._ending(last)
+                final = self._watch()
+                return self._build_result(final) if final else JobResult("Vanished")
+            if get_terminal_phase(live):
+                return self._build_result(live)
+            progress = compute_job_progress(
+                live, self._list_pods(live), self._get_pod_creation_error, self.timeout, self.redact, self.timeouts
+            )
+            if progress.blocker != blocker:
+                blocker, blocked_since = progress.blocker, reporter.elapsed
+            if blocker and reporter.elapsed - blocked_since >= progress.grace_period:
+                return JobResult("Failed", progress.message, still_running=True)
+            if reporter.elapsed >= self.timeout or self.stop.is_set():
+                message = f"timed out after {self.timeout:.0f}s (hookTimeout): {progress.message}"
+                return JobResult("Failed", message, still_running=True)
+            reporter.report({self.key: Readiness("waiting", progress.message)})
+            if final := self._watch():
+                return self._build_result(final)
 
     @property
-    def _collection(self) -> str:
-        return path_of(self.resource, self.key.namespace)
+    def _collection_path(self) -> str:
+        return build_api_path(self.resource, self.key.namespace)
 
-    def _look(self) -> Manifest | None:
-        """A LIST, since only that tells a resourceVersion that is sure to be recent enough for a watch."""
-        items, version = self.client.list_all(self._collection, field_selector=f"metadata.name={self.key.name}")
+    def _read(self) -> Manifest | None:
+        """Read the object with a LIST, because only a list resourceVersion is always recent enough for a watch."""
+        items, version = self.client.list_all(self._collection_path, field_selector=f"metadata.name={self.key.name}")
         for item in items:
             if item["metadata"]["uid"] == self.uid:
-                self.since = version
+                self.resource_version = version
                 return {**item, "apiVersion": self.resource.api_version, "kind": self.resource.kind}
         return None
 
-    def _listen(self) -> Manifest | None:
-        """The state in which it ended or was deleted, when that has happened since the last look, or happens soon."""
+    def _watch(self) -> Manifest | None:
+        """Watch briefly, and return the final state if the object finished or was deleted since the last read."""
         seconds = math.ceil(self.timeouts.hook_watch)
-        until = time.monotonic() + seconds
-        # What a broken watch misses, the next look finds.
+        deadline = time.monotonic() + seconds
+        # If the watch fails, the next read returns the current state.
         with suppress(ClusterError):
-            for event in self.client.watch(self._collection, self.since, f"{HOOK_LABEL}={self.addon}", seconds):
+            for event in self.client.watch(
+                self._collection_path, self.resource_version, f"{HOOK_LABEL}={self.addon}", seconds
+            ):
                 state: Manifest = event["object"]
-                if mapping_of(state.get("metadata")).get("uid") != self.uid:
+                if as_dict(state.get("metadata")).get("uid") != self.uid:
                     continue
-                self.since = resource_version_of(state)
-                # To a watch by label, an object that has lost the label is deleted, too.
-                if end_of(state) or (event.get("type") == "DELETED" and self._look() is None):
+                self.resource_version = get_resource_version(state)
+                # A watch with a label selector also reports DELETED when the label is removed.
+                if get_terminal_phase(state) or (event.get("type") == "DELETED" and self._read() is None):
                     return state
-        self.stop.wait(max(until - time.monotonic(), 0.0))
+        self.stop.wait(max(deadline - time.monotonic(), 0.0))
         return None
 
-    def _ending(self, last: Manifest) -> Ending:
-        pods = self._pods(last)
-        match end_of(last):
+    def _build_result(self, final: Manifest) -> JobResult:
+        pods = self._list_pods(final)
+        match get_terminal_phase(final):
             case "Succeeded":
-                return Ending("Succeeded")
+                return JobResult("Succeeded")
             case "Failed":
-                return Ending("Failed", failure_of(last, pods, self.hide))
-        return Ending("Failed", "it was deleted before it ended")
+                return JobResult("Failed", format_job_failure(final, pods, self.redact))
+        return JobResult("Failed", f"the {self.key.kind} was deleted before it finished")
 
-    def _pods(self, live: Manifest) -> list[Manifest]:
+    def _list_pods(self, live: Manifest) -> list[Manifest]:
         try:
-            pods = pods_of(self.client, live)
+            pods = list_workload_pods(self.client, live)
         except ClusterError:
             return []
         self.on_pods(pods)
         return pods
 
-    def _refusal(self) -> str:
-        """Why the Job controller could not create a pod; it says so in events alone."""
+    def _get_pod_creation_error(self) -> str:
+        """Return the reason why the Job controller cannot create a pod. The reason is reported only in events."""
         path = f"/api/v1/namespaces/{self.key.namespace}/events"
         with suppress(ClusterError):
             selector = f"involvedObject.uid={self.uid},reason=FailedCreate"
@@ -148,66 +157,67 @@ class HookWatch:
         return ""
 
 
-def standing_of(
+def compute_job_progress(
     live: Manifest,
     pods: list[Manifest],
-    refusal: Callable[[], str],
-    seconds: float,
-    hide: Hide,
+    get_pod_creation_error: Callable[[], str],
+    timeout: float,
+    redact: RedactFunc,
     timeouts: Timeouts = DEFAULT_TIMEOUTS,
-) -> Standing:
-    """Of a Job or Pod that has not ended, and that has so many seconds in all.
+) -> JobProgress:
+    """Describe why a Job or Pod has not finished.
 
-    :param refusal: asked of a Job without pods, why it has none.
+    `timeout` is the total time allowed for the hook. `get_pod_creation_error` is called only if a Job has no pods.
     """
-    patience = seconds * _START_SHARE
-    if mapping_of(live.get("spec")).get("suspend"):
-        return Standing("it is suspended, so it does not start", "suspended", timeouts.suspended_grace)
+    grace_period = timeout * _STARTUP_FRACTION
+    if as_dict(live.get("spec")).get("suspend"):
+        return JobProgress("the Job is suspended", "suspended", timeouts.suspended_grace)
     if not pods:
-        if not mapping_of(live.get("status")).get("active") and (refused := refusal()):
-            return Standing(f"it does not start: {refused}", "refused", min(patience, timeouts.rejected_pods_grace))
-        return Standing("it has no pod")
-    active = [pod for pod in pods if not end_of(pod)]
+        if not as_dict(live.get("status")).get("active") and (error := get_pod_creation_error()):
+            grace_period = min(grace_period, timeouts.rejected_pods_grace)
+            return JobProgress(f"cannot create a pod: {error}", "rejected", grace_period)
+        return JobProgress("the Job has no pods")
+    active = [pod for pod in pods if not get_terminal_phase(pod)]
     for pod in active:
-        status = mapping_of(pod.get("status"))
-        trouble = trouble_of_pod(pod, hide)
-        if trouble and trouble.final:
-            return Standing(f"it does not start: pod {trouble.pod}: {trouble.text}", "hopeless")
-        if trouble and _can_not_start(status):
-            return Standing(f"it does not start: pod {trouble.pod}: {trouble.text}", "pending", patience)
-        if sidecar := _sidecar(status):
-            return Standing(sidecar)
-    return Standing(_trouble([*active, *pods], hide) or "it runs")
+        status = as_dict(pod.get("status"))
+        problem = diagnose_pod(pod, redact)
+        if problem and problem.permanent:
+            return JobProgress(f"pod {problem.pod} cannot start: {problem.message}", "permanent")
+        if problem and _is_start_blocked(status):
+            return JobProgress(f"pod {problem.pod} cannot start: {problem.message}", "pending", grace_period)
+        if sidecar := _describe_running_sidecar(status):
+            return JobProgress(sidecar)
+    return JobProgress(_describe_pod_problem([*active, *pods], redact) or "still running")
 
 
-def failure_of(last: Manifest, pods: list[Manifest], hide: Hide) -> str:
-    """Why a Job or Pod failed: what it says itself (BackoffLimitExceeded, Evicted), then what a pod says."""
-    status = mapping_of(last.get("status"))
-    said = next((one for one in mappings_of(status.get("conditions")) if one.get("type") == "Failed"), status)
-    own = ": ".join(str(said[name]) for name in ("reason", "message") if said.get(name))
-    return "; ".join(filter(None, [own, _trouble(pods, hide)])) or "it failed"
+def format_job_failure(manifest: Manifest, pods: list[Manifest], redact: RedactFunc) -> str:
+    """Describe a failed Job or Pod by its status reason, such as `BackoffLimitExceeded`, and the first pod problem."""
+    status = as_dict(manifest.get("status"))
+    failure = next((item for item in as_dict_list(status.get("conditions")) if item.get("type") == "Failed"), status)
+    reason = ": ".join(str(failure[name]) for name in ("reason", "message") if failure.get(name))
+    return "; ".join(filter(None, [reason, _describe_pod_problem(pods, redact)])) or "no reason was reported"
 
 
-def _trouble(pods: list[Manifest], hide: Hide) -> str:
-    troubles = (trouble_of_pod(pod, hide) for pod in pods)
-    return next((f"pod {one.pod}: {one.text}" for one in troubles if one), "")
+def _describe_pod_problem(pods: list[Manifest], redact: RedactFunc) -> str:
+    problems = (diagnose_pod(pod, redact) for pod in pods)
+    return next((f"pod {problem.pod}: {problem.message}" for problem in problems if problem), "")
 
 
-def _can_not_start(status: Manifest) -> bool:
-    """No node takes the pod, or a container lacks its image or its configuration; slow pulls and inits are no fault."""
-    containers = [*mappings_of(status.get("initContainerStatuses")), *mappings_of(status.get("containerStatuses"))]
-    reasons = {mapping_of(mapping_of(one.get("state")).get("waiting")).get("reason") for one in containers}
-    reasons |= {one.get("reason") for one in mappings_of(status.get("conditions"))}
+def _is_start_blocked(status: Manifest) -> bool:
+    """Return True for scheduling, image pull and configuration errors, but not for slow pulls or init containers."""
+    containers = [*as_dict_list(status.get("initContainerStatuses")), *as_dict_list(status.get("containerStatuses"))]
+    reasons = {as_dict(as_dict(container.get("state")).get("waiting")).get("reason") for container in containers}
+    reasons |= {condition.get("reason") for condition in as_dict_list(status.get("conditions"))}
     return bool(reasons & {"Unschedulable", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError"})
 
 
-def _sidecar(status: Manifest) -> str:
-    states = {one.get("name"): mapping_of(one.get("state")) for one in mappings_of(status.get("containerStatuses"))}
-    done = [name for name, state in states.items() if mapping_of(state.get("terminated")).get("exitCode") == 0]
+def _describe_running_sidecar(status: Manifest) -> str:
+    states = {item.get("name"): as_dict(item.get("state")) for item in as_dict_list(status.get("containerStatuses"))}
+    finished = [name for name, state in states.items() if as_dict(state.get("terminated")).get("exitCode") == 0]
     running = [name for name, state in states.items() if "running" in state]
-    if not (done and running):
+    if not (finished and running):
         return ""
     return (
-        f"container {done[0]} has ended and {running[0]} runs on; a sidecar lets a pod end only as an init container "
+        f"container {finished[0]} has finished but {running[0]} is still running; a sidecar must be an init container "
         "with restartPolicy: Always"
     )

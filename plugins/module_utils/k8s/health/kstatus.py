@@ -1,7 +1,7 @@
-"""When an object does what it is there for: the rules per kind, over what the object says about itself.
+"""Compute the readiness of an object from its status.
 
-They are those of kstatus (sigs.k8s.io/cli-utils) where it is right, and stricter where it calls a failed Pod or a
-running Job done. Kinds are told apart by group *and* kind: a ``Service`` of another group follows no Service rule.
+The rules follow kstatus (sigs.k8s.io/cli-utils), except that a failed Pod and a running Job do not count as ready.
+Rules match by group and kind, so the Service rule does not apply to a `Service` in another API group.
 """
 
 from __future__ import annotations
@@ -11,21 +11,20 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
-from ...common.text import shortened
+from ...common.text import truncate
 from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts
-from ..manifest.kinds import API_SERVICE, RBAC_KINDS, WEBHOOK_CONFIGURATIONS
-from ..manifest.objects import GroupKind, Manifest, mapping_of, mappings_of, split_api_version
-from ..manifest.status import has_ended, held_by
-from .custom_checks import ReadyRule
-from .pods import trouble_of_pod
+from ..manifest.kinds import API_SERVICE, RBAC_KINDS, WEBHOOK_CONFIGURATION_KINDS
+from ..manifest.objects import GroupKind, Manifest, as_dict, as_dict_list, split_api_version
+from ..manifest.status import format_deletion_blockers_suffix, is_job_finished
+from .custom_checks import OUTDATED_STATUS_MESSAGE, ReadyRule, is_status_outdated
+from .pods import diagnose_pod
 
-_REASON_LENGTH = 200
+_MAX_MESSAGE_LENGTH = 200
 
+_HPA_ERRORS = ("FailedGet", "FailedUpdate", "FailedCompute", "InvalidMetric", "InvalidSelector", "AmbiguousSelector")
+"""Prefixes of the HPA condition reasons that indicate an error. `ScalingDisabled`, for example, is intentional."""
 
-_CAN_NOT_SCALE = ("FailedGet", "FailedUpdate", "FailedCompute", "InvalidMetric", "InvalidSelector", "AmbiguousSelector")
-"""Beginnings of the reasons of an autoscaler that are no state of its own choosing, such as `ScalingDisabled`."""
-
-_READY_ONCE_STORED: frozenset[GroupKind] = frozenset(
+_STATELESS_KINDS: frozenset[GroupKind] = frozenset(
     {
         ("", "ConfigMap"),
         ("", "Secret"),
@@ -36,303 +35,305 @@ _READY_ONCE_STORED: frozenset[GroupKind] = frozenset(
         ("scheduling.k8s.io", "PriorityClass"),
         ("networking.k8s.io", "NetworkPolicy"),
         ("networking.k8s.io", "IngressClass"),
-        *WEBHOOK_CONFIGURATIONS,
+        *WEBHOOK_CONFIGURATION_KINDS,
     }
 )
 
 
-def is_ready_once_stored(group_kind: GroupKind) -> bool:
-    """Whether such objects have no state of their own: nothing is asked about them, so Secrets' values are not read."""
-    return group_kind in _READY_ONCE_STORED
+def is_always_ready(group_kind: GroupKind) -> bool:
+    """Return True if the kind has no status. Readiness checks never read these objects, including Secrets."""
+    return group_kind in _STATELESS_KINDS
 
 
 @dataclass(frozen=True, slots=True)
 class Readiness:
-    """``ready``, ``waiting`` (may become ready) or ``failed`` (does not, as far as one can tell), and why in words.
+    """The readiness state of an object, and a message that explains it.
 
-    :ivar again: seconds after which it is worth another look although the object did not change.
-    :ivar patience: seconds after which an object that still waits for the same reason counts as failed; so does one
-        that had failed before it was followed, where that may pass.
+    Attributes:
+        recheck_after: Seconds until the object should be checked again, even if it does not change.
+        grace_period: Seconds that an object may wait for the same reason before it fails. An object that had already
+            failed when tracking began gets the same time to recover.
     """
 
     state: Literal["ready", "waiting", "failed"]
-    reason: str = ""
-    again: float = field(default=math.inf, compare=False)
-    patience: float = field(default=math.inf, compare=False)
+    message: str = ""
+    recheck_after: float = field(default=math.inf, compare=False)
+    grace_period: float = field(default=math.inf, compare=False)
 
 
-def assess(manifest: Manifest, timeouts: Timeouts = DEFAULT_TIMEOUTS) -> Readiness:
-    """What a live object, as the server returned it, says about itself."""
-    # What a Job did stays so while it is being deleted.
-    if (unsettled := _unsettled(manifest)) and not has_ended(manifest):
-        return unsettled
+def compute_readiness(manifest: Manifest, timeouts: Timeouts = DEFAULT_TIMEOUTS) -> Readiness:
+    """Compute the readiness of a live object with the built-in rules."""
+    # A finished Job keeps its result while it is being deleted.
+    if (pending := _check_metadata(manifest)) and not is_job_finished(manifest):
+        return pending
     group, _version = split_api_version(manifest["apiVersion"])
-    spec, status = mapping_of(manifest.get("spec")), mapping_of(manifest.get("status"))
-    rule = _RULES.get((group, manifest["kind"]))
-    if rule is None:
-        return _custom(status, manifest["metadata"].get("generation"))
-    if rule in _WORKLOADS and status.get("observedGeneration") is None:
-        return _waiting("its controller has not seen it yet")
-    if rule is _deployment:
-        return _deployment(spec, status, timeouts.rollout_grace)
-    if rule is _replica_set:
-        return _replica_set(spec, status, timeouts.rejected_pods_grace)
-    return rule(spec, status)
+    spec, status = as_dict(manifest.get("spec")), as_dict(manifest.get("status"))
+    check = _CHECKS.get((group, manifest["kind"]))
+    if check is None:
+        return _check_conditions(status, manifest["metadata"].get("generation"))
+    if check in _WORKLOAD_CHECKS and status.get("observedGeneration") is None:
+        return _waiting("the controller has not observed the object yet")
+    if check is _check_deployment:
+        return _check_deployment(spec, status, timeouts.rollout_grace)
+    if check is _check_replica_set:
+        return _check_replica_set(spec, status, timeouts.rejected_pods_grace)
+    return check(spec, status)
 
 
-def assess_by(rules: Iterable[ReadyRule], manifest: Manifest) -> Readiness:
-    """The same by rules of a definition, all of which have to hold. They know no failure, only waiting."""
+def compute_custom_readiness(rules: Iterable[ReadyRule], manifest: Manifest) -> Readiness:
+    """Compute readiness with an add-on's `ready` rules. Every rule must be met. The result is never `failed`."""
     rules = list(rules)
-    if all(rule.at_once for rule in rules):
+    if all(rule.is_always_ready for rule in rules):
         return _ready()
-    if (unsettled := _unsettled(manifest)) and not has_ended(manifest):
-        return unsettled
-    lacking = next((text for rule in rules if (text := rule.lacking(manifest))), "")
-    return _waiting(lacking) if lacking else _ready()
+    if (pending := _check_metadata(manifest)) and not is_job_finished(manifest):
+        return pending
+    message = next(filter(None, (rule.get_not_ready_message(manifest) for rule in rules)), "")
+    return _waiting(message) if message else _ready()
 
 
-def _unsettled(manifest: Manifest) -> Readiness | None:
-    """What goes for objects of every kind: one that is going, or not seen by its controller yet, is not ready."""
-    metadata, status = manifest["metadata"], mapping_of(manifest.get("status"))
+def _check_metadata(manifest: Manifest) -> Readiness | None:
+    """Return a waiting state if the object is terminating or its status is outdated."""
+    metadata, status = manifest["metadata"], as_dict(manifest.get("status"))
     if metadata.get("deletionTimestamp"):
-        return _waiting(f"is being deleted{held_by(manifest)}")
-    generation, observed = metadata.get("generation"), status.get("observedGeneration")
-    if isinstance(generation, int) and isinstance(observed, int) and observed < generation:
-        return _waiting("its controller has not seen the last change yet")
+        return _waiting(f"the object is being deleted{format_deletion_blockers_suffix(manifest)}")
+    if is_status_outdated(status, metadata.get("generation")):
+        return _waiting(OUTDATED_STATUS_MESSAGE)
     return None
 
 
-def _ready(reason: str = "") -> Readiness:
-    return Readiness("ready", _short(reason))
+def _ready(message: str = "") -> Readiness:
+    return Readiness("ready", _shorten(message))
 
 
-def _waiting(reason: str) -> Readiness:
-    return Readiness("waiting", _short(reason))
+def _waiting(message: str) -> Readiness:
+    return Readiness("waiting", _shorten(message))
 
 
-def _failed(reason: str) -> Readiness:
-    return Readiness("failed", _short(reason))
+def _failed(message: str) -> Readiness:
+    return Readiness("failed", _shorten(message))
 
 
-def _short(text: str) -> str:
-    return shortened(" ".join(text.split()), _REASON_LENGTH)
+def _shorten(message: str) -> str:
+    return truncate(" ".join(message.split()), _MAX_MESSAGE_LENGTH)
 
 
-def _deployment(spec: dict[str, Any], status: dict[str, Any], grace: float = math.inf) -> Readiness:
+def _check_deployment(spec: dict[str, Any], status: dict[str, Any], grace_period: float = math.inf) -> Readiness:
     if spec.get("paused"):
-        return _ready("its rollout is paused")
+        return _ready("the rollout is paused")
     conditions = _conditions(status)
     progressing = conditions.get("Progressing", {})
     if progressing.get("reason") == "ProgressDeadlineExceeded":
-        # Its pods are tried on: what they lacked may have come since, without a change of the Deployment.
-        failed = _failed(_text(progressing.get("message")) or "its progress deadline has passed")
-        return replace(failed, patience=grace)
-    wanted = _count(spec, "replicas", 1)
+        # The pods keep retrying, so the rollout can recover without a change to the Deployment.
+        failed = _failed(_as_str(progressing.get("message")) or "progress deadline exceeded")
+        return replace(failed, grace_period=grace_period)
+    desired = _count(spec, "replicas", 1)
     replicas, updated = _count(status, "replicas"), _count(status, "updatedReplicas")
-    if updated < wanted:
-        return _waiting(_replicas(updated, wanted, "updated", conditions))
+    if updated < desired:
+        return _waiting(_format_replicas(updated, desired, "updated", conditions))
     if replicas > updated:
-        return _waiting(f"{replicas - updated} old replicas still run")
+        return _waiting(f"{replicas - updated} old replicas pending termination")
     available = _count(status, "availableReplicas")
-    if available < wanted:
-        return _waiting(_replicas(available, wanted, "available", conditions))
+    if available < desired:
+        return _waiting(_format_replicas(available, desired, "available", conditions))
     return _ready()
 
 
-def _stateful_set(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
-    wanted = _count(spec, "replicas", 1)
-    counted = "availableReplicas" if "availableReplicas" in status else "readyReplicas"
-    available = _count(status, counted)
-    if available < wanted:
-        return _waiting(_replicas(available, wanted, "available" if counted == "availableReplicas" else "ready"))
-    if (replicas := _count(status, "replicas")) > wanted:
-        return _waiting(f"{replicas - wanted} surplus replicas still run")
-    strategy = mapping_of(spec.get("updateStrategy"))
+def _check_stateful_set(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+    desired = _count(spec, "replicas", 1)
+    state = "available" if "availableReplicas" in status else "ready"
+    if (count := _count(status, f"{state}Replicas")) < desired:
+        return _waiting(_format_replicas(count, desired, state))
+    if (replicas := _count(status, "replicas")) > desired:
+        return _waiting(f"{replicas - desired} extra replicas pending termination")
+    strategy = as_dict(spec.get("updateStrategy"))
     if strategy.get("type") == "OnDelete":
         return _ready()
-    # With a partition only the replicas from that ordinal on are updated, and the revisions stay different.
-    partition = _count(mapping_of(strategy.get("rollingUpdate")), "partition")
+    # With a partition, only replicas at or above that ordinal are updated, so the revisions never converge.
+    partition = _count(as_dict(strategy.get("rollingUpdate")), "partition")
     updated = _count(status, "updatedReplicas")
-    if updated < wanted - partition or (
+    if updated < desired - partition or (
         not partition and status.get("updateRevision") != status.get("currentRevision")
     ):
-        return _waiting(_replicas(updated, wanted - partition, "updated"))
+        return _waiting(_format_replicas(updated, desired - partition, "updated"))
     return _ready()
 
 
-def _daemon_set(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
-    wanted = _count(status, "desiredNumberScheduled")
+def _check_daemon_set(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+    desired = _count(status, "desiredNumberScheduled")
     updated, available = _count(status, "updatedNumberScheduled"), _count(status, "numberAvailable")
-    if mapping_of(spec.get("updateStrategy")).get("type") != "OnDelete" and updated < wanted:
-        return _waiting(_replicas(updated, wanted, "updated"))
-    if available < wanted:
-        return _waiting(_replicas(available, wanted, "available"))
+    if as_dict(spec.get("updateStrategy")).get("type") != "OnDelete" and updated < desired:
+        return _waiting(_format_replicas(updated, desired, "updated"))
+    if available < desired:
+        return _waiting(_format_replicas(available, desired, "available"))
     return _ready()
 
 
-def _replica_set(spec: dict[str, Any], status: dict[str, Any], grace: float = math.inf) -> Readiness:
-    wanted, available = _count(spec, "replicas", 1), _count(status, "availableReplicas")
-    if available < wanted:
+def _check_replica_set(spec: dict[str, Any], status: dict[str, Any], grace_period: float = math.inf) -> Readiness:
+    desired, available = _count(spec, "replicas", 1), _count(status, "availableReplicas")
+    if available < desired:
         conditions = _conditions(status)
-        waiting = _waiting(_replicas(available, wanted, "available", conditions))
-        # Pods that are refused may be let in later (a quota, an account that is made a moment after); not for long.
-        refused = _is_true(conditions, "ReplicaFailure")
-        return replace(waiting, patience=grace) if refused else waiting
-    if (replicas := _count(status, "replicas")) > wanted:
-        return _waiting(f"{replicas - wanted} surplus replicas still run")
+        waiting = _waiting(_format_replicas(available, desired, "available", conditions))
+        # Rejected pods may be admitted shortly, for example after their ServiceAccount is created.
+        rejected = _is_true(conditions, "ReplicaFailure")
+        return replace(waiting, grace_period=grace_period) if rejected else waiting
+    if (replicas := _count(status, "replicas")) > desired:
+        return _waiting(f"{replicas - desired} extra replicas pending termination")
     return _ready()
 
 
-def _replicas(there: int, wanted: int, what: str, conditions: Mapping[str, dict[str, Any]] | None = None) -> str:
+def _format_replicas(
+    count: int, desired: int, state: str, conditions: Mapping[str, dict[str, Any]] | None = None
+) -> str:
     failure = (conditions or {}).get("ReplicaFailure", {})
-    because = f": {failure.get('message')}" if failure.get("status") == "True" else ""
-    return f"{there} of {wanted} replicas {what}{because}"
+    detail = f": {failure.get('message')}" if failure.get("status") == "True" else ""
+    return f"{count} of {desired} replicas {state}{detail}"
 
 
-def _job(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
-    # FailureTarget and SuccessCriteriaMet come before the pods have ended; only these two are final.
+def _check_job(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+    # Only Complete and Failed are terminal. FailureTarget and SuccessCriteriaMet are set while pods still run.
     conditions = _conditions(status)
     if _is_true(conditions, "Complete"):
         return _ready()
     if _is_true(conditions, "Failed"):
-        return _failed(_text(conditions["Failed"].get("message")) or "it failed")
+        return _failed(_as_str(conditions["Failed"].get("message")) or "the Job failed")
     if spec.get("suspend"):
-        return _ready("it is suspended")
+        return _ready("the Job is suspended")
     return _waiting(f"{_count(status, 'succeeded')} of {_count(spec, 'completions', 1)} completed")
 
 
-def _cron_job(spec: dict[str, Any], _status: dict[str, Any]) -> Readiness:
-    return _ready("it is suspended" if spec.get("suspend") else "")
+def _check_cron_job(spec: dict[str, Any], _status: dict[str, Any]) -> Readiness:
+    return _ready("the CronJob is suspended" if spec.get("suspend") else "")
 
 
-def _pod(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
-    """A pod that crashes or lacks its image may start at the next try: what it needs may only just come up."""
+def _check_pod(spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+    """Treat crashes and image pull errors as waiting, because the pod's dependencies may still be starting."""
     phase = status.get("phase")
     if phase == "Succeeded":
-        return _ready("it has completed")
+        return _ready("the pod has completed")
     if phase != "Failed" and _is_true(_conditions(status), "Ready"):
-        return _waiting("it has not ended") if _has_to_end(spec) else _ready()
-    trouble = trouble_of_pod({"metadata": {"name": ""}, "status": status})
-    if trouble is not None:
-        return _failed(trouble.text) if trouble.final or phase == "Failed" else _waiting(trouble.text)
-    return _waiting(_text(phase).lower() if phase and phase != "Running" else "it is not ready")
+        return _waiting("the pod has not completed") if _runs_to_completion(spec) else _ready()
+    problem = diagnose_pod({"metadata": {"name": ""}, "status": status})
+    if problem is not None:
+        return _failed(problem.message) if problem.permanent or phase == "Failed" else _waiting(problem.message)
+    return _waiting(_as_str(phase).lower() if phase and phase != "Running" else "the pod is not ready")
 
 
-def _has_to_end(pod: dict[str, Any]) -> bool:
-    """Whether a pod is there to do some work: it counts as Ready while it does, unless a probe says when it is."""
-    probed = any(container.get("readinessProbe") for container in mappings_of(pod.get("containers")))
-    return pod.get("restartPolicy") in ("Never", "OnFailure") and not probed
+def _runs_to_completion(spec: dict[str, Any]) -> bool:
+    """Return True for a one-off pod without a readiness probe, which Kubernetes reports as Ready while it runs."""
+    has_probe = any(container.get("readinessProbe") for container in as_dict_list(spec.get("containers")))
+    return spec.get("restartPolicy") in ("Never", "OnFailure") and not has_probe
 
 
-def _volume_claim(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+def _check_pvc(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
     match status.get("phase"):
         case "Bound":
             return _ready()
         case "Lost":
-            return _failed("its volume is lost")
-    return _waiting("it is not bound to a volume")
+            return _failed("the PVC lost its volume")
+    return _waiting("the PVC is not bound")
 
 
-def _volume(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+def _check_persistent_volume(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
     if status.get("phase") == "Failed":
-        return _failed(_text(status.get("message")) or "it failed")
+        return _failed(_as_str(status.get("message")) or "volume reclamation failed")
     return _ready()
 
 
-def _custom_resource_definition(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+def _check_crd(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
     conditions = _conditions(status)
     accepted = conditions.get("NamesAccepted", {})
     if accepted.get("status") == "False":
-        return _failed(_text(accepted.get("message")) or "its names are taken")
+        return _failed(_as_str(accepted.get("message")) or "the CRD names are already in use")
     if _is_true(conditions, "Established") and _is_true(conditions, "NamesAccepted"):
         return _ready()
-    return _waiting("it is not established")
+    return _waiting("the CRD is not established")
 
 
-def _api_service(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+def _check_api_service(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
     available = _conditions(status).get("Available", {})
     if available.get("status") == "True":
         return _ready()
-    return _waiting(_text(available.get("message")) or "it is not available")
+    return _waiting(_as_str(available.get("message")) or "the APIService is not available")
 
 
-def _autoscaler(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
-    """Metrics come late, and what it scales runs without them: that it can't scale is worth a word, not a wait."""
+def _check_hpa(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+    """Report scaling errors but treat the HPA as ready. Metrics can arrive late, and the workload runs regardless."""
     conditions = _conditions(status)
-    for kind in ("AbleToScale", "ScalingActive"):
-        reason = _text(conditions.get(kind, {}).get("reason"))
-        if conditions.get(kind, {}).get("status") == "False" and reason.startswith(_CAN_NOT_SCALE):
-            return _ready(f"it can't scale: {_told(conditions[kind])}")
+    for condition_type in ("AbleToScale", "ScalingActive"):
+        condition = conditions.get(condition_type, {})
+        if condition.get("status") == "False" and _as_str(condition.get("reason")).startswith(_HPA_ERRORS):
+            return _ready(f"the autoscaler cannot scale: {_describe_condition(condition)}")
     return _ready()
 
 
-def _accepted(_spec: dict[str, Any], _status: dict[str, Any]) -> Readiness:
-    """Works as far as the cluster has what it takes, such as load balancers, which many never have."""
+def _ignore_status(_spec: dict[str, Any], _status: dict[str, Any]) -> Readiness:
+    """Ignore the status, because it depends on features that many clusters lack, such as load balancers."""
     return _ready()
 
 
-def _namespace(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
-    return _ready() if status.get("phase") == "Active" else _waiting("it is not active")
+def _check_namespace(_spec: dict[str, Any], status: dict[str, Any]) -> Readiness:
+    return _ready() if status.get("phase") == "Active" else _waiting("the namespace is not active")
 
 
-def _custom(status: dict[str, Any], generation: Any) -> Readiness:
-    """The conventions that controllers share: Reconciling, Stalled and Ready. Without conditions an object is ready."""
+def _check_conditions(status: dict[str, Any], generation: Any) -> Readiness:
+    """Check the standard Stalled, Reconciling and Ready conditions. An object without any of these is ready."""
     conditions = _conditions(status)
     if _is_true(conditions, "Stalled"):
-        return _failed(_told(conditions["Stalled"]) or "it is stalled")
+        return _failed(_describe_condition(conditions["Stalled"]) or "reconciliation is stalled")
     if _is_true(conditions, "Reconciling"):
-        return _waiting(_told(conditions["Reconciling"]) or "it is being reconciled")
+        return _waiting(_describe_condition(conditions["Reconciling"]) or "reconciliation is in progress")
     ready = conditions.get("Ready")
     if ready is None:
         return _ready()
-    observed = ready.get("observedGeneration")
-    if isinstance(observed, int) and isinstance(generation, int) and observed < generation:
-        return _waiting("its controller has not seen the last change yet")
-    return _ready() if ready.get("status") == "True" else _waiting(_told(ready) or "it is not ready")
+    if is_status_outdated(ready, generation):
+        return _waiting(OUTDATED_STATUS_MESSAGE)
+    if ready.get("status") == "True":
+        return _ready()
+    return _waiting(_describe_condition(ready) or "condition Ready is not True")
 
 
 def _conditions(status: dict[str, Any]) -> dict[str, dict[str, Any]]:
-    """By type. Custom resources are free to put something else there, which says nothing to us."""
-    return {_text(one.get("type")): one for one in mappings_of(status.get("conditions"))}
+    """Return the conditions by type. Custom resources can use any format, so ignore all but a list of maps."""
+    return {_as_str(condition.get("type")): condition for condition in as_dict_list(status.get("conditions"))}
 
 
-def _is_true(conditions: Mapping[str, dict[str, Any]], kind: str) -> bool:
-    return conditions.get(kind, {}).get("status") == "True"
+def _is_true(conditions: Mapping[str, dict[str, Any]], condition_type: str) -> bool:
+    return conditions.get(condition_type, {}).get("status") == "True"
 
 
-def _told(condition: dict[str, Any]) -> str:
-    return _text(condition.get("message")) or _text(condition.get("reason"))
+def _describe_condition(condition: dict[str, Any]) -> str:
+    return _as_str(condition.get("message")) or _as_str(condition.get("reason"))
 
 
-def _count(where: dict[str, Any], name: str, default: int = 0) -> int:
-    value = where.get(name)
+def _count(fields: dict[str, Any], name: str, default: int = 0) -> int:
+    value = fields.get(name)
     return value if isinstance(value, int) else default
 
 
-def _text(value: Any) -> str:
+def _as_str(value: Any) -> str:
     return str(value) if value is not None else ""
 
 
-Rule = Callable[[dict[str, Any], dict[str, Any]], Readiness]
+ReadinessFunc = Callable[[dict[str, Any], dict[str, Any]], Readiness]
 
-_RULES: dict[GroupKind, Rule] = {
-    ("apps", "Deployment"): _deployment,
-    ("apps", "StatefulSet"): _stateful_set,
-    ("apps", "DaemonSet"): _daemon_set,
-    ("apps", "ReplicaSet"): _replica_set,
-    ("", "ReplicationController"): _replica_set,
-    ("batch", "Job"): _job,
-    ("batch", "CronJob"): _cron_job,
-    ("", "Pod"): _pod,
-    ("", "PersistentVolumeClaim"): _volume_claim,
-    ("", "PersistentVolume"): _volume,
-    ("apiextensions.k8s.io", "CustomResourceDefinition"): _custom_resource_definition,
-    API_SERVICE: _api_service,
-    ("", "Namespace"): _namespace,
-    ("autoscaling", "HorizontalPodAutoscaler"): _autoscaler,
-    ("policy", "PodDisruptionBudget"): _accepted,
-    ("", "Service"): _accepted,
-    ("networking.k8s.io", "Ingress"): _accepted,
+_CHECKS: dict[GroupKind, ReadinessFunc] = {
+    ("apps", "Deployment"): _check_deployment,
+    ("apps", "StatefulSet"): _check_stateful_set,
+    ("apps", "DaemonSet"): _check_daemon_set,
+    ("apps", "ReplicaSet"): _check_replica_set,
+    ("", "ReplicationController"): _check_replica_set,
+    ("batch", "Job"): _check_job,
+    ("batch", "CronJob"): _check_cron_job,
+    ("", "Pod"): _check_pod,
+    ("", "PersistentVolumeClaim"): _check_pvc,
+    ("", "PersistentVolume"): _check_persistent_volume,
+    ("apiextensions.k8s.io", "CustomResourceDefinition"): _check_crd,
+    API_SERVICE: _check_api_service,
+    ("", "Namespace"): _check_namespace,
+    ("autoscaling", "HorizontalPodAutoscaler"): _check_hpa,
+    ("policy", "PodDisruptionBudget"): _ignore_status,
+    ("", "Service"): _ignore_status,
+    ("networking.k8s.io", "Ingress"): _ignore_status,
 }
-_WORKLOADS: tuple[Rule, ...] = (_deployment, _stateful_set, _daemon_set, _replica_set)
-"""Their controllers always say which generation they have seen."""
+_WORKLOAD_CHECKS = (_check_deployment, _check_stateful_set, _check_daemon_set, _check_replica_set)
+"""The checks for kinds whose controllers always set `observedGeneration`."""

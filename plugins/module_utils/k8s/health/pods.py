@@ -1,146 +1,113 @@
-"""Why the pods of a workload do not run: what they say about themselves, and the end of their logs.
-
-Only ever read, as far as the login may: whoever may not read pods or logs gets nothing about them.
-"""
+"""Diagnose why the pods of a workload are not ready. Nothing is reported about pods that cannot be listed."""
 
 from __future__ import annotations
 
-import re
+import textwrap
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
 from ...common.errors import ClusterError
-from ...common.text import shortened
+from ...common.text import format_count
 from ..api.client import Client
-from ..manifest.kinds import MAKES_PODS_AT_ONCE
-from ..manifest.objects import GroupKind, Manifest, mapping_of, mappings_of, split_api_version
+from ..manifest.kinds import IMMEDIATE_WORKLOAD_KINDS
+from ..manifest.objects import GroupKind, Manifest, as_dict, as_dict_list, split_api_version
 
-_NEVER_STARTS = ("InvalidImageName", "ErrImageNeverPull")
-"""Crashes are none of these, however many: a program may need another one that takes its time."""
+# CrashLoopBackOff is not permanent, because a container may crash until one of its dependencies has started.
+_PERMANENT_REASONS = ("InvalidImageName", "ErrImageNeverPull")
+_STARTING_REASONS = ("ContainerCreating", "PodInitializing")
+_MAX_MESSAGE_LENGTH = 200
+_SELECTOR_FORMATS = {
+    "In": "{key} in ({values})",
+    "NotIn": "{key} notin ({values})",
+    "Exists": "{key}",
+    "DoesNotExist": "!{key}",
+}
 
-_STARTING = ("ContainerCreating", "PodInitializing")
-_LOG_LINES = 5
-_LOG_LINE_LENGTH = 200
-_LOG_BYTES = 64 * 1024
-_TEXT_LENGTH = 200
-_ESCAPE = re.compile("\x1b\\[[0-9;?]*[A-Za-z]")
-
-Hide = Callable[[str], str]
-"""Masks a text. That comes before it is shortened: half of a secret value is not found any more."""
+RedactFunc = Callable[[str], str]
+"""A function that redacts a message. Call it before truncating, because a partial secret may not be recognized."""
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
-    """Of one pod. ``container`` is the one that may have logged why; empty when none has, as before it starts.
+class PodProblem:
+    """The reason why a pod is not ready.
 
-    :ivar restarted: what it logged before its last restart tells more than what it logs now.
-    :ivar final: it can't get better by itself.
+    Attributes:
+        message: Text from Kubernetes only. It omits termination messages, which can be the tail of a log.
+        container: The container whose log may show the cause, or empty if there is none.
+        restarted: True if the cause is in the log from before the last restart.
+        permanent: True if the pod cannot recover.
+        manifest: The live pod.
     """
 
     pod: str
-    text: str
+    message: str
     container: str = ""
     restarted: bool = False
-    final: bool = False
+    permanent: bool = False
+    manifest: Manifest = field(default_factory=dict, compare=False, repr=False)
 
 
 def is_workload(group_kind: GroupKind) -> bool:
-    return group_kind in MAKES_PODS_AT_ONCE
+    """Return True for Pods and for the kinds that create pods as soon as they are applied."""
+    return group_kind in IMMEDIATE_WORKLOAD_KINDS
 
 
-def trouble_of_pod(pod: Manifest, hide: Hide = str) -> Trouble | None:
-    """What keeps a pod from being ready, ``None`` when nothing does or it can't be told."""
-    name, status = pod["metadata"]["name"], mapping_of(pod.get("status"))
+def list_container_statuses(pod: Manifest) -> list[dict[str, Any]]:
+    """Return the statuses of a pod's containers, init containers first."""
+    status = as_dict(pod.get("status"))
+    return [*as_dict_list(status.get("initContainerStatuses")), *as_dict_list(status.get("containerStatuses"))]
+
+
+def diagnose_pod(pod: Manifest, redact: RedactFunc = str) -> PodProblem | None:
+    """Return the reason why a pod is not ready, or None if it is ready or its status shows no reason."""
+    name, status = pod["metadata"]["name"], as_dict(pod.get("status"))
     phase = status.get("phase")
     if phase == "Succeeded" or pod["metadata"].get("deletionTimestamp"):
         return None
-    conditions = {str(one.get("type")): one for one in mappings_of(status.get("conditions"))}
+    conditions = {str(condition.get("type")): condition for condition in as_dict_list(status.get("conditions"))}
     if phase != "Failed" and conditions.get("Ready", {}).get("status") == "True":
         return None
-    for kind in ("initContainerStatuses", "containerStatuses"):
-        for container in mappings_of(status.get(kind)):
-            if found := _trouble_of_container(name, container, hide):
-                return found
+    for container in list_container_statuses(pod):
+        if problem := _diagnose_container(pod, container, redact):
+            return problem
     if phase == "Failed":
-        return Trouble(name, _short(status.get("message") or status.get("reason") or "it failed"))
+        return PodProblem(name, _shorten(status.get("message") or status.get("reason") or "the pod failed"))
     scheduled = conditions.get("PodScheduled", {})
     if scheduled.get("status") == "False":
-        return Trouble(name, _short(scheduled.get("message") or "it is not scheduled"))
+        return PodProblem(name, _shorten(scheduled.get("message") or "not scheduled"))
     if phase == "Running":
-        return Trouble(name, "runs but is not ready", container=_first_unready(status))
+        unready = (
+            item.get("name", "") for item in as_dict_list(status.get("containerStatuses")) if not item.get("ready")
+        )
+        return PodProblem(name, "running but not ready", str(next(unready, "")), manifest=pod)
     return None
 
 
-def _trouble_of_container(pod: str, container: dict[str, Any], hide: Hide) -> Trouble | None:
-    name = str(container.get("name"))
-    state = mapping_of(container.get("state"))
-    before = mapping_of(mapping_of(container.get("lastState")).get("terminated"))
-    waiting, ended = mapping_of(state.get("waiting")), mapping_of(state.get("terminated"))
-    restarts = container.get("restartCount")
-    restarts = restarts if isinstance(restarts, int) else 0
-    reason = waiting.get("reason")
-    if not reason and not ended.get("exitCode"):
+def diagnose_workload(client: Client, workload: Manifest, redact: RedactFunc = str) -> PodProblem | None:
+    """Return the most severe problem among the current pods of a workload."""
+    try:
+        pods = list_workload_pods(client, workload)
+    except ClusterError:
         return None
-    texts = [f"container {name}: {reason or ended.get('reason') or 'Error'}"]
-    codes = [one["exitCode"] for one in (ended, before) if one.get("exitCode") is not None]
-    if codes:
-        texts.append(f"exit code {codes[0]}")
-    if restarts:
-        texts.append(f"{restarts} restarts" if restarts > 1 else "1 restart")
-    if message := waiting.get("message") or ended.get("message") or before.get("message"):
-        texts.append(hide(str(message)))
-    return Trouble(
-        pod,
-        _short(", ".join(texts)),
-        container=name if reason not in _STARTING else "",
-        restarted=bool(waiting) and restarts > 0,
-        final=reason in _NEVER_STARTS,
+    problems = [problem for pod in pods if (problem := diagnose_pod(pod, redact))]
+    return max(
+        problems, key=lambda item: (item.permanent, item.restarted, bool(item.container), item.pod), default=None
     )
 
 
-def _first_unready(status: dict[str, Any]) -> str:
-    unready = (one for one in mappings_of(status.get("containerStatuses")) if not one.get("ready"))
-    return str(next(unready, {}).get("name", ""))
+def list_workload_pods(client: Client, workload: Manifest) -> list[Manifest]:
+    """List the pods of a live workload's latest revision. For a Pod, return the Pod itself.
 
-
-def trouble_of_workload(client: Client, workload: Manifest, hide: Hide = str) -> Trouble | None:
-    """What is wrong with one of its pods, the worst first; of those that its last change made, if there are any yet."""
-    try:
-        pods = pods_of(client, workload)
-    except ClusterError:
-        return None
-    found = [trouble for pod in pods if (trouble := trouble_of_pod(pod, hide))]
-    return max(found, key=lambda one: (one.final, one.restarted, bool(one.container), one.pod), default=None)
-
-
-def last_lines(client: Client, namespace: str, trouble: Trouble, hide: Hide = str, most: int = _LOG_LINES) -> list[str]:
-    """The end of what the container logged, bounded; empty when that can't be read."""
-    if not trouble.container:
-        return []
-    path = f"/api/v1/namespaces/{quote(namespace)}/pods/{quote(trouble.pod)}/log"
-    query: dict[str, Any] = {"container": trouble.container, "tailLines": most, "limitBytes": _LOG_BYTES}
-    for previous in (True, False) if trouble.restarted else (False,):
-        try:
-            text = client.get(
-                path, query=query | ({"previous": "true"} if previous else {}), accept="*/*", retry=False
-            ).body
-        except ClusterError:
-            continue
-        lines = [line for line in map(_printable, hide(_ESCAPE.sub("", str(text))).splitlines()) if line]
-        if lines:
-            return [shortened(line, _LOG_LINE_LENGTH) for line in lines[-most:]]
-    return []
-
-
-def pods_of(client: Client, workload: Manifest) -> list[Manifest]:
-    """The pods that a live workload made last; a Pod is its own. :raises ClusterError: they can't be listed."""
+    Raises:
+        ClusterError: The pods cannot be listed.
+    """
     group, _version = split_api_version(workload["apiVersion"])
-    metadata, spec = workload["metadata"], mapping_of(workload.get("spec"))
+    metadata = workload["metadata"]
     if (group, workload["kind"]) == ("", "Pod"):
         return [workload]
-    selector = _selector_of(spec.get("selector"))
+    selector = _format_selector(as_dict(as_dict(workload.get("spec")).get("selector")))
     if not selector:
         return []
     namespace = f"namespaces/{quote(metadata['namespace'])}"
@@ -149,56 +116,73 @@ def pods_of(client: Client, workload: Manifest) -> list[Manifest]:
         pod["apiVersion"], pod["kind"] = "v1", "Pod"
     match workload["kind"]:
         case "Deployment":
-            sets, _version = client.list_all(f"/apis/apps/v1/{namespace}/replicasets", selector, retry=False)
-            owned = [one for one in sets if _is_owned(one, metadata["uid"])]
-            newest = max(owned, key=_revision_of_set, default=None)
-            return [pod for pod in pods if newest is not None and _is_owned(pod, newest["metadata"]["uid"])]
+            replica_sets, _version = client.list_all(f"/apis/apps/v1/{namespace}/replicasets", selector, retry=False)
+            newest = max(_filter_by_owner(replica_sets, workload), key=_get_revision, default=None)
+            return _filter_by_owner(pods, newest) if newest else []
         case "StatefulSet":
-            revision = ("controller-revision-hash", mapping_of(workload.get("status")).get("updateRevision"))
+            label, revision = "controller-revision-hash", as_dict(workload.get("status")).get("updateRevision")
         case "DaemonSet":
-            generation = (metadata.get("annotations") or {}).get("deprecated.daemonset.template.generation")
-            revision = ("pod-template-generation", generation)
+            label = "pod-template-generation"
+            revision = (metadata.get("annotations") or {}).get("deprecated.daemonset.template.generation")
         case _:
-            revision = ("", None)
-    pods = [pod for pod in pods if _is_owned(pod, metadata["uid"])]
-    label, value = revision
-    # One that is to be replaced may be what is in the way (StatefulSets go on only from a ready pod).
-    return [pod for pod in pods if value and (pod["metadata"].get("labels") or {}).get(label) == value] or pods
+            label, revision = "", None
+    pods = _filter_by_owner(pods, workload)
+    # Fall back to the old pods, because an old pod that is not ready blocks a StatefulSet rollout.
+    return [pod for pod in pods if revision and (pod["metadata"].get("labels") or {}).get(label) == revision] or pods
 
 
-def _is_owned(manifest: Manifest, uid: str) -> bool:
-    return any(owner.get("uid") == uid for owner in mappings_of(manifest["metadata"].get("ownerReferences")))
+def _diagnose_container(pod: Manifest, container: dict[str, Any], redact: RedactFunc) -> PodProblem | None:
+    name, state = str(container.get("name")), as_dict(container.get("state"))
+    waiting, terminated = as_dict(state.get("waiting")), as_dict(state.get("terminated"))
+    reason = waiting.get("reason")
+    if not reason and not terminated.get("exitCode"):
+        return None
+    previous = as_dict(as_dict(container.get("lastState")).get("terminated"))
+    restarts = container["restartCount"] if isinstance(container.get("restartCount"), int) else 0
+    details = [f"container {name}: {reason or terminated.get('reason') or 'Error'}"]
+    details += [f"exit code {end['exitCode']}" for end in (terminated, previous) if end.get("exitCode") is not None][:1]
+    if restarts:
+        details.append(format_count(restarts, "restart"))
+    if waiting.get("message"):
+        details.append(redact(str(waiting["message"])))
+    return PodProblem(
+        pod["metadata"]["name"],
+        _shorten(", ".join(details)),
+        container=name if reason not in _STARTING_REASONS else "",
+        restarted=bool(waiting) and restarts > 0,
+        permanent=reason in _PERMANENT_REASONS,
+        manifest=pod,
+    )
 
 
-def _revision_of_set(replica_set: Manifest) -> int:
-    annotations = replica_set["metadata"].get("annotations") or {}
-    revision = annotations.get("deployment.kubernetes.io/revision", "")
+def _filter_by_owner(manifests: list[Manifest], owner: Manifest) -> list[Manifest]:
+    uid = owner["metadata"]["uid"]
+    return [
+        manifest
+        for manifest in manifests
+        if any(reference.get("uid") == uid for reference in as_dict_list(manifest["metadata"].get("ownerReferences")))
+    ]
+
+
+def _get_revision(replica_set: Manifest) -> int:
+    revision = (replica_set["metadata"].get("annotations") or {}).get("deployment.kubernetes.io/revision", "")
     return int(revision) if revision.isdecimal() else 0
 
 
-def _selector_of(selector: Any) -> str:
-    """As the query has it; a ReplicationController has plain labels."""
-    selector = mapping_of(selector)
+def _format_selector(selector: dict[str, Any]) -> str:
     if "matchLabels" not in selector and "matchExpressions" not in selector:
+        # The selector of a ReplicationController is a plain map of labels.
         selector = {"matchLabels": selector}
-    parts = [f"{label}={value}" for label, value in mapping_of(selector.get("matchLabels")).items()]
-    for one in mappings_of(selector.get("matchExpressions")):
-        key, values = one.get("key"), ",".join(map(str, one.get("values") or []))
-        match one.get("operator"):
-            case "In":
-                parts.append(f"{key} in ({values})")
-            case "NotIn":
-                parts.append(f"{key} notin ({values})")
-            case "Exists":
-                parts.append(str(key))
-            case "DoesNotExist":
-                parts.append(f"!{key}")
-    return ",".join(parts)
+    terms = [f"{label}={value}" for label, value in as_dict(selector.get("matchLabels")).items()]
+    for expression in as_dict_list(selector.get("matchExpressions")):
+        if template := _SELECTOR_FORMATS.get(str(expression.get("operator"))):
+            values = ",".join(map(str, expression.get("values") or []))
+            terms.append(template.format(key=expression.get("key"), values=values))
+    return ",".join(terms)
 
 
-def _printable(line: str) -> str:
-    return "".join(character if character.isprintable() else " " for character in line).strip()
-
-
-def _short(text: Any) -> str:
-    return shortened(" ".join(str(text).split()), _TEXT_LENGTH)
+def _shorten(text: object) -> str:
+    """Truncate between words, so that a secret that is redacted later is not cut in half."""
+    return textwrap.shorten(
+        str(text), _MAX_MESSAGE_LENGTH, placeholder="…", break_long_words=False, break_on_hyphens=False
+    )

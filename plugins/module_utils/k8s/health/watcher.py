@@ -1,8 +1,7 @@
-"""Follows objects until they are ready: one LIST and one WATCH per kind, version and namespace, in a few threads.
+"""Track objects until they are ready, with one LIST and one WATCH per kind, version and namespace.
 
-What is ready is not asked about any more. A watch that ends, for whatever reason, is no failure: the objects are listed
-again and watched from there. What no watch tells (an object that lost its label, a kind that may only be listed, more
-places than a client watches at a time) is looked at again and again, with pauses that grow.
+When a watch ends, the objects are listed again and a new watch starts. Objects that cannot be watched are polled with
+backoff. Polling is used if an object loses its label, the watch is rejected, or `MAX_WATCHES` is reached.
 """
 
 from __future__ import annotations
@@ -12,39 +11,40 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from types import TracebackType
 from typing import NamedTuple, Self
 
 from ...common.errors import ClusterError, UnreachableError
 from ...common.names import OWNER_LABEL
 from ...common.timeouts import DEFAULT_TIMEOUTS, Timeouts
-from ..api.client import MOST_WATCHES, Client, Watch
-from ..api.delete import last_state
-from ..api.discovery import Discovery, Resource, path_of
+from ..api.client import MAX_WATCHES, Client, Watch
+from ..api.delete import find_deleted_object
+from ..api.discovery import ApiResource, Discovery, build_api_path
 from ..api.errors import ApiError
-from ..manifest.objects import GroupKind, Manifest, ObjectKey, join_api_version, key_of, resource_version_of
-from ..manifest.status import JOB, has_completed, has_ended
-from .kstatus import Readiness, is_ready_once_stored
-from .live_checks import LiveRules
+from ..manifest.objects import GroupKind, Manifest, ObjectKey, get_object_key, get_resource_version, join_api_version
+from ..manifest.status import JOB, is_job_complete, is_job_finished
+from .kstatus import Readiness, is_always_ready
+from .live_checks import ReadinessChecker
 
-_LOOKERS = 4
-"""Threads that list and read, at most; each watch has one of its own."""
+_MAX_POLLERS = 4
+"""The maximum number of polling threads. Each watch has its own additional thread."""
 
 _WATCH_SECONDS = 30
-"""After so long, a watch is begun anew: a connection that went dead without a word is noticed by then."""
+"""The duration of each watch, which limits how long a dead connection can go unnoticed."""
 
-_LONGEST_PAUSE = 2.0
-_IDLE = 0.2
-"""Seconds in which a stop is noticed."""
+_SHUTDOWN_TIMEOUT = 2.0
+"""Seconds to wait for threads on exit. A thread that is blocked in a request ends when the request does."""
 
-_PATIENCE_AT_END = 2.0
-"""Seconds for the threads to end. One that still waits for a server that does not answer ends with its request."""
+_REPEAT_FRACTION = 1 / 4
+"""The fraction of the elapsed time before an unchanged progress line repeats. Five minutes produce about 15 lines."""
 
-_UNSEEN = Readiness("waiting", "not looked at yet")
+_MAX_POLL_INTERVAL = 2.0
+_STOP_CHECK_INTERVAL = 0.2
+_MAX_OBJECTS_PER_LINE = 3
+_NOT_CHECKED = Readiness("waiting", "not checked yet")
 
 
-class _Place(NamedTuple):
-    """Where one LIST finds objects."""
+class _Collection(NamedTuple):
+    """The scope of one LIST or WATCH request."""
 
     group: str
     kind: str
@@ -53,435 +53,435 @@ class _Place(NamedTuple):
 
 
 @dataclass(slots=True)
-class _Followed:
-    """What is known of one object since it was asked for last; asking anew makes another one.
+class _TrackedObject:
+    """The state of an object since the last `track` call for it. Times are on the monotonic clock.
 
-    :ivar due: when to look at it next, on the monotonic clock. :ivar newest: resourceVersion of the newest state seen.
-    :ivar first: what it was called first.
-    :ivar judged: what it was called last, and ``since`` when; ``readiness`` is what becomes of that with time.
-    :ivar again: see ``Readiness``.
-    :ivar overtaken: since the last look began, the watch told something that only another look can make sure of.
+    Attributes:
+        readiness: The effective readiness, which is `last_result` with its grace period applied.
+        resource_version: The newest resourceVersion seen.
+        needs_poll: True if a watch event arrived after the last poll began, so the object must be polled again.
     """
 
-    place: _Place
-    readiness: Readiness = _UNSEEN
-    seen: bool = False
-    due: float = 0.0
-    pause: float = DEFAULT_TIMEOUTS.poll
-    newest: int = 0
-    first: Readiness | None = None
-    judged: Readiness = _UNSEEN
-    since: float = 0.0
-    again: float = math.inf
-    overtaken: bool = False
+    collection: _Collection
+    readiness: Readiness = _NOT_CHECKED
+    polled: bool = False
+    next_poll: float = 0.0
+    poll_interval: float = DEFAULT_TIMEOUTS.poll
+    resource_version: int = 0
+    first_result: Readiness | None = None
+    last_result: Readiness = _NOT_CHECKED
+    last_result_since: float = 0.0
+    recheck_after: float = math.inf
+    needs_poll: bool = False
 
     @property
-    def settled(self) -> bool:
+    def is_ready(self) -> bool:
         return self.readiness.state == "ready"
 
-    def is_news(self, manifest: Manifest) -> bool:
-        return _number(manifest) >= self.newest
-
-    def take(self, readiness: Readiness) -> None:
-        """The last word; ``due`` is left as it is."""
+    def update(self, readiness: Readiness, manifest: Manifest | None) -> bool:
+        """Store a result and return true, unless `manifest` is older than a state that was already seen."""
+        if manifest is not None:
+            version = _parse_resource_version(get_resource_version(manifest))
+            if version < self.resource_version:
+                return False
+            self.resource_version = version
         now = time.monotonic()
-        self.first = self.first or readiness
-        if readiness.state == "failed" and readiness.patience < math.inf and readiness == self.first:
+        self.first_result = self.first_result or readiness
+        # A failure that predates tracking gets its grace period to recover. A new failure is final.
+        if readiness.state == "failed" and readiness.grace_period < math.inf and readiness == self.first_result:
             readiness = replace(readiness, state="waiting")
-        if readiness != self.judged:
-            self.judged, self.since = readiness, now
-        left = self.since + readiness.patience - now
-        self.readiness = readiness if left > 0 else Readiness("failed", readiness.reason)
-        self.again = min(readiness.again, left) if left > 0 else math.inf
+        if readiness != self.last_result:
+            self.last_result, self.last_result_since = readiness, now
+        remaining = self.last_result_since + readiness.grace_period - now
+        self.readiness = readiness if remaining > 0 else Readiness("failed", readiness.message)
+        self.recheck_after = min(readiness.recheck_after, remaining) if remaining > 0 else math.inf
+        return True
+
+
+_TrackedObjects = dict[ObjectKey, _TrackedObject]
 
 
 @dataclass(slots=True)
-class _Look:
-    """What one look at a place found; ``version`` is that of the LIST, if there was one.
+class _PollResult:
+    """The result of polling one collection.
 
-    :ivar ended: last states of Jobs that had ended and are gone.
+    Attributes:
+        list_version: The resourceVersion of the LIST, if there was one.
+        deleted_jobs: The final states of Jobs that finished and were then deleted.
     """
 
     path: str = ""
-    version: str = ""
+    list_version: str = ""
     live: dict[ObjectKey, Manifest | None] = field(default_factory=dict)
-    ended: dict[ObjectKey, Manifest] = field(default_factory=dict)
-    problem: Readiness | None = None
-    pause: float = 0.0
+    deleted_jobs: dict[ObjectKey, Manifest] = field(default_factory=dict)
+    error: Readiness | None = None
+    retry_after: float = 0.0
 
 
-class ReadinessWatch:
-    """What is known of the objects of an add-on, kept fresh in the background while the ``with`` block lasts.
+class ReadinessWatcher:
+    """A context manager that tracks the readiness of an add-on's objects in background threads.
 
-    :param discovery: gives the kinds that are served, at any time; asked again for a kind that was not served before.
-    :param addon: value of the owner label that the objects carry.
-    :param judge: says of a live object whether it is ready; by default the built-in rules. It may ask the cluster.
-    :param unasked: kinds that are ready as soon as they are stored: nothing is asked about them.
-    :param stop: ends everything when it is set.
+    Args:
+        client: The client that reads the objects.
+        get_discovery: Returns current discovery data. Called on every poll, so that new kinds are found.
+        addon: The value of the owner label on the objects.
+        check_readiness: Computes the readiness of a live object and may send requests. Defaults to the built-in rules.
+        skip_check: Returns true for kinds that count as ready without being read.
+        stop: Stops the watcher when set.
+        timeouts: The polling and progress intervals.
     """
 
     def __init__(
         self,
         client: Client,
-        discovery: Callable[[], Discovery],
+        get_discovery: Callable[[], Discovery],
         *,
         addon: str,
-        judge: Callable[[Manifest], Readiness] | None = None,
-        unasked: Callable[[GroupKind], bool] = is_ready_once_stored,
+        check_readiness: Callable[[Manifest], Readiness] | None = None,
+        skip_check: Callable[[GroupKind], bool] = is_always_ready,
         stop: threading.Event | None = None,
         timeouts: Timeouts = DEFAULT_TIMEOUTS,
     ) -> None:
         self._timeouts = timeouts
         self._client = client
-        self._discovery = discovery
+        self._get_discovery = get_discovery
         self._addon = addon
-        self._judge = judge or LiveRules(client, timeouts=timeouts)
-        self._unasked = unasked
+        self._selector = f"{OWNER_LABEL}={addon}"
+        self._check_readiness = check_readiness or ReadinessChecker(client, timeouts=timeouts)
+        self._skip_check = skip_check
         self._stop = stop or threading.Event()
-        # Guards everything below; notified when something there changed.
+        # This condition guards the attributes below and is notified when they change.
         self._changed = threading.Condition()
-        self._followed: dict[ObjectKey, _Followed] = {}
-        self._completed: set[ObjectKey] = set()
-        self._looked_at: set[_Place] = set()
-        self._watches: dict[_Place, Watch | None] = {}
-        self._unwatchable: set[_Place] = set()
+        self._tracked: _TrackedObjects = {}
+        self._completed_jobs: set[ObjectKey] = set()
+        self._polling: set[_Collection] = set()
+        self._watches: dict[_Collection, Watch | None] = {}
+        self._unwatchable: set[_Collection] = set()
         self._threads: list[threading.Thread] = []
-        self._lookers = 0
+        self._poller_count = 0
         self._closed = False
-        self._broken: Exception | None = None
+        self._error: Exception | None = None
 
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_exc_info: object) -> None:
         with self._changed:
             self._closed = True
             self._changed.notify_all()
             threads = self._threads.copy()
-        self._end_watches()
-        deadline = time.monotonic() + _PATIENCE_AT_END
+        self._stop_watches()
+        deadline = time.monotonic() + _SHUTDOWN_TIMEOUT
         for thread in threads:
             thread.join(max(deadline - time.monotonic(), 0.0))
 
-    def follow(self, key: ObjectKey, version: str, since: str = "") -> None:
-        """Look at an object from now on; what was known of it from before counts no more.
+    def track(self, key: ObjectKey, version: str, resource_version: str = "") -> None:
+        """Start tracking an object and discard its previous state.
 
-        :param version: the API version in which it was applied.
-        :param since: its resourceVersion when it was; a Job that is gone is told by what happened to it after that.
+        `version` and `resource_version` are the API version and resourceVersion of the applied object. If a Job is
+        deleted, its result is recovered from the watch events after `resource_version`.
         """
-        place = _Place(key.group, key.kind, version, key.namespace)
-        followed = _Followed(place, pause=self._timeouts.poll, newest=int(since) if since.isdecimal() else 0)
-        if self._unasked(key.group_kind):
-            followed.readiness, followed.seen, followed.due = Readiness("ready"), True, math.inf
+        tracked = _TrackedObject(
+            _Collection(key.group, key.kind, version, key.namespace),
+            poll_interval=self._timeouts.poll,
+            resource_version=_parse_resource_version(resource_version),
+        )
+        if self._skip_check(key.group_kind):
+            tracked.readiness, tracked.polled, tracked.next_poll = Readiness("ready"), True, math.inf
         with self._changed:
-            self._followed[key] = followed
-            self._completed.discard(key)
-            places = {one.place for one in self._followed.values() if not one.settled}
-            if self._lookers < min(_LOOKERS, len(places)):
-                self._lookers += 1
-                self._start(self._look_around)
+            self._tracked[key] = tracked
+            self._completed_jobs.discard(key)
+            collections = {item.collection for item in self._tracked.values() if not item.is_ready}
+            if self._poller_count < min(_MAX_POLLERS, len(collections)):
+                self._poller_count += 1
+                self._start_thread(self._run_poller)
             self._changed.notify_all()
 
-    def state(self, key: ObjectKey) -> Readiness:
-        """The last word on an object that is followed; one that can't be read counts as failed."""
+    def get_readiness(self, key: ObjectKey) -> Readiness:
+        """Return the latest readiness of a tracked object. A permanent read error counts as `failed`."""
         with self._changed:
-            self._raise_what_broke()
-            followed = self._followed.get(key)
-            return followed.readiness if followed else _UNSEEN
+            self._raise_if_failed()
+            tracked = self._tracked.get(key)
+            return tracked.readiness if tracked else _NOT_CHECKED
 
-    def completed(self) -> set[ObjectKey]:
-        """Those Jobs that were seen to have done their work since they are followed."""
+    def get_completed_jobs(self) -> set[ObjectKey]:
+        """Return the tracked Jobs that completed successfully."""
         with self._changed:
-            return self._completed.copy()
+            return self._completed_jobs.copy()
 
     def wait(
-        self, keys: Iterable[ObjectKey], timeout: float, progress: Callable[[str], None]
+        self, keys: Iterable[ObjectKey], timeout: float, on_progress: Callable[[str], None]
     ) -> dict[ObjectKey, Readiness]:
-        """Until all of these, which are followed, are ready, one has failed, or ``timeout`` seconds have passed.
+        """Wait until these tracked objects are ready, one fails or `timeout` expires. Return the readiness of each.
 
-        With a timeout of 0 everything is looked at once.
-
-        :param progress: gets a line when something has been waited for for 2 s, then with news at most every 2 s, and
-            every 5 s without, which become more.
-        :returns: the last word on every object.
+        Every object is checked at least once, even if `timeout` is 0.
         """
         keys = sorted(set(keys))
-        lines = Lines(progress, self._timeouts)
+        reporter = WaitProgressReporter(on_progress, self._timeouts)
         with self._changed:
             while True:
-                self._raise_what_broke()
-                states = {key: self.state(key) for key in keys}
-                open_states = {one.state for one in states.values()} - {"ready"}
-                seen = all(self._followed[key].seen for key in keys if key in self._followed)
-                left = timeout - lines.elapsed
-                if seen and (not open_states or "failed" in open_states or left <= 0):
+                self._raise_if_failed()
+                states = {key: self.get_readiness(key) for key in keys}
+                unready = {readiness.state for readiness in states.values()} - {"ready"}
+                all_polled = all(self._tracked[key].polled for key in keys if key in self._tracked)
+                remaining = timeout - reporter.elapsed
+                if self._is_stopped() or (all_polled and (not unready or "failed" in unready or remaining <= 0)):
                     return states
-                if self._is_over():
-                    return states
-                lines.tell(states)
-                self._changed.wait(min(_IDLE, left) if left > 0 else _IDLE)
+                reporter.report(states)
+                self._changed.wait(min(_STOP_CHECK_INTERVAL, remaining) if remaining > 0 else _STOP_CHECK_INTERVAL)
 
-    # Looking: LIST and GET
+    # Polling
 
-    def _look_around(self) -> None:
-        while (due := self._next_due()) is not None:
-            place, followed = due
-            look = self._look_at(place, followed)
-            judged = {key: self._judged(manifest or look.ended.get(key)) for key, manifest in look.live.items()}
-            self._take_in(place, followed, look, judged)
-        self._end_watches()
+    def _run_poller(self) -> None:
+        while (batch := self._wait_for_next_poll()) is not None:
+            collection, objects = batch
+            result = self._poll(collection, objects)
+            states = {key: self._evaluate(live or result.deleted_jobs.get(key)) for key, live in result.live.items()}
+            self._store_result(collection, objects, result, states)
+        self._stop_watches()
 
-    def _next_due(self) -> tuple[_Place, dict[ObjectKey, _Followed]] | None:
-        """The next place to look at, waited for, with the objects that are due there; ``None`` when all is over."""
+    def _wait_for_next_poll(self) -> tuple[_Collection, _TrackedObjects] | None:
+        """Reserve the next collection to poll.
+
+        Returns:
+            The collection and its objects that need polling, or `None` if the watcher has stopped.
+        """
         with self._changed:
-            while not self._is_over():
+            while not self._is_stopped():
                 now = time.monotonic()
-                free = {key: one for key, one in self._followed.items() if one.place not in self._looked_at}
-                first = min(free.values(), key=lambda one: one.due, default=None)
-                if first is not None and first.due <= now:
-                    self._looked_at.add(first.place)
-                    due = {key: one for key, one in free.items() if one.place == first.place and one.due <= now}
-                    for one in due.values():
-                        one.overtaken = False
-                    return first.place, due
-                self._changed.wait(min(_IDLE, first.due - now) if first else _IDLE)
+                idle = {key: item for key, item in self._tracked.items() if item.collection not in self._polling}
+                first = min(idle.values(), key=lambda item: item.next_poll, default=None)
+                if first is not None and first.next_poll <= now:
+                    collection = first.collection
+                    self._polling.add(collection)
+                    objects = {
+                        key: item
+                        for key, item in idle.items()
+                        if item.collection == collection and item.next_poll <= now
+                    }
+                    for tracked in objects.values():
+                        tracked.needs_poll = False
+                    return collection, objects
+                self._changed.wait(min(_STOP_CHECK_INTERVAL, first.next_poll - now if first else math.inf))
         return None
 
-    def _look_at(self, place: _Place, followed: dict[ObjectKey, _Followed]) -> _Look:
-        look = _Look()
+    def _poll(self, collection: _Collection, objects: _TrackedObjects) -> _PollResult:
+        result = _PollResult()
         try:
-            resource = self._discovery().find(place.group, place.version, place.kind)
+            resource = self._get_discovery().find(collection.group, collection.version, collection.kind)
             if resource is None:
-                served = join_api_version(place.group, place.version)
-                look.problem = Readiness("waiting", f"the API server does not serve {place.kind} in {served}")
+                api_version = join_api_version(collection.group, collection.version)
+                result.error = Readiness("waiting", f"the API server does not serve {collection.kind} in {api_version}")
             else:
-                self._read(resource, place, followed, look)
+                self._read(resource, collection, objects, result)
         except UnreachableError as error:
-            look.problem = Readiness("waiting", error.message)
+            result.error = Readiness("waiting", error.message)
         except ApiError as error:
-            look.pause = error.retry_after or 0.0
-            if error.retryable:
-                look.problem = Readiness("waiting", error.message)
+            result.retry_after = error.retry_after or 0.0
+            if error.is_retryable:
+                result.error = Readiness("waiting", error.message)
             else:
-                look.problem = Readiness("failed", f"it can't be read: {error.message}")
-        return look
+                result.error = Readiness("failed", f"cannot read the object: {error.message}")
+        return result
 
-    def _read(self, resource: Resource, place: _Place, followed: dict[ObjectKey, _Followed], look: _Look) -> None:
+    def _read(
+        self, resource: ApiResource, collection: _Collection, objects: _TrackedObjects, result: _PollResult
+    ) -> None:
         with self._changed:
-            watched = place in self._watches
-        if len(followed) > 1 or not watched:
-            path = path_of(resource, place.namespace)
+            watched = collection in self._watches
+        path = build_api_path(resource, collection.namespace)
+        if len(objects) > 1 or not watched:
             try:
                 items, version = self._client.list_all(path, self._selector, retry=False)
             except ApiError as error:
-                # Whoever may not list may still read.
-                if not error.forbidden:
+                # A user without the list permission may still have the get permission.
+                if not error.is_forbidden:
                     raise
             else:
-                look.path, look.version = path, version
+                result.path, result.list_version = path, version
                 for item in items:
                     item["apiVersion"], item["kind"] = resource.api_version, resource.kind
-                    look.live[key_of(item)] = item
-        for key, one in followed.items():
-            # What the LIST lacks may only have lost its label.
-            if key not in look.live:
-                look.live[key] = self._get(path_of(resource, key.namespace, key.name))
-            if look.live[key] is None and key.group_kind == JOB and one.newest:
-                path = path_of(resource, key.namespace)
-                last = last_state(self._client, path, key.name, str(one.newest), self._addon)
-                if last and has_ended(last):
-                    look.ended[key] = last
-        look.live = {key: look.live[key] for key in followed}
+                    result.live[get_object_key(item)] = item
+        for key, tracked in objects.items():
+            # An object that is missing from the list may only have lost its label.
+            if key not in result.live:
+                result.live[key] = self._get(build_api_path(resource, key.namespace, key.name))
+            if result.live[key] is None and key.group_kind == JOB and tracked.resource_version:
+                job = find_deleted_object(self._client, path, key.name, str(tracked.resource_version), self._addon)
+                if job and is_job_finished(job):
+                    result.deleted_jobs[key] = job
+        result.live = {key: result.live[key] for key in objects}
 
     def _get(self, path: str) -> Manifest | None:
         try:
-            found: Manifest = self._client.get(path, retry=False).body
+            live: Manifest = self._client.get(path, retry=False).body
         except ApiError as error:
             if error.status == 404:
                 return None
             raise
-        return found
+        return live
 
-    def _judged(self, manifest: Manifest | None) -> Readiness:
+    def _evaluate(self, manifest: Manifest | None) -> Readiness:
         if manifest is None:
-            return Readiness("waiting", "it is missing")
-        if has_completed(manifest):
+            return Readiness("waiting", "the object does not exist")
+        if is_job_complete(manifest):
             with self._changed:
-                self._completed.add(key_of(manifest))
-        return self._judge(manifest)
+                self._completed_jobs.add(get_object_key(manifest))
+        return self._check_readiness(manifest)
 
-    def _take_in(
-        self, place: _Place, looked: dict[ObjectKey, _Followed], look: _Look, judged: dict[ObjectKey, Readiness]
+    def _store_result(
+        self, collection: _Collection, objects: _TrackedObjects, result: _PollResult, states: dict[ObjectKey, Readiness]
     ) -> None:
+        """Update the polled objects, start a watch if one is useful, and schedule the next poll."""
         with self._changed:
-            self._looked_at.discard(place)
-            for key, followed in looked.items():
-                manifest = look.live.get(key)
-                if manifest is None or followed.is_news(manifest):
-                    followed.take(judged.get(key) or look.problem or _UNSEEN)
-                    followed.newest = _number(manifest) if manifest else followed.newest
-                followed.seen = True
-            current = {key: one for key, one in looked.items() if self._followed.get(key) is one and not one.settled}
-            labelled = {key for key in current if self._is_labelled(look.live.get(key))}
-            if labelled and look.version and self._may_watch(place):
-                self._watches[place] = None
-                self._start(self._watch, place, look.path, look.version)
+            self._polling.discard(collection)
+            for key, tracked in objects.items():
+                tracked.update(states.get(key) or result.error or _NOT_CHECKED, result.live.get(key))
+                tracked.polled = True
+            unready = (key for key, item in objects.items() if self._tracked.get(key) is item and not item.is_ready)
+            labeled = {key for key in unready if self._has_owner_label(result.live.get(key))}
+            if labeled and result.list_version and self._can_start_watch(collection):
+                self._watches[collection] = None
+                self._start_thread(self._run_watch, collection, result.path, result.list_version)
             now = time.monotonic()
-            for key, followed in looked.items():
-                if followed.settled:
-                    followed.due = math.inf
+            for key, tracked in objects.items():
+                if tracked.is_ready:
+                    tracked.next_poll = math.inf
                     continue
-                watched = key in labelled and place in self._watches and not followed.overtaken
-                pause = _WATCH_SECONDS if watched else max(followed.pause, look.pause)
-                followed.due = now + min(pause, followed.again)
-                followed.pause = min(followed.pause * 1.5, _LONGEST_PAUSE)
+                watched = key in labeled and collection in self._watches and not tracked.needs_poll
+                delay = _WATCH_SECONDS if watched else max(tracked.poll_interval, result.retry_after)
+                tracked.next_poll = now + min(delay, tracked.recheck_after)
+                tracked.poll_interval = min(tracked.poll_interval * 1.5, _MAX_POLL_INTERVAL)
             self._changed.notify_all()
 
-    def _is_labelled(self, manifest: Manifest | None) -> bool:
+    def _has_owner_label(self, manifest: Manifest | None) -> bool:
         labels = (manifest["metadata"].get("labels") if manifest else None) or {}
         return bool(labels.get(OWNER_LABEL) == self._addon)
 
-    @property
-    def _selector(self) -> str:
-        return f"{OWNER_LABEL}={self._addon}"
-
     # Watching
 
-    def _may_watch(self, place: _Place) -> bool:
-        taken = place in self._watches or place in self._unwatchable or len(self._watches) >= MOST_WATCHES
-        return not taken and not self._is_over()
+    def _can_start_watch(self, collection: _Collection) -> bool:
+        has_capacity = len(self._watches) < MAX_WATCHES and not self._is_stopped()
+        return has_capacity and collection not in self._watches and collection not in self._unwatchable
 
-    def _watch(self, place: _Place, path: str, version: str) -> None:
-        began = time.monotonic()
+    def _run_watch(self, collection: _Collection, path: str, resource_version: str) -> None:
+        start = time.monotonic()
         try:
-            watch = self._client.watch(path, version, self._selector, _WATCH_SECONDS)
+            watch = self._client.watch(path, resource_version, self._selector, _WATCH_SECONDS)
             with self._changed:
-                self._watches[place] = watch
-                if self._is_over():
-                    watch.end()
+                self._watches[collection] = watch
+                if self._is_stopped():
+                    watch.stop()
             for event in watch:
-                if event.get("type") == "ERROR" or not self._hear(place, event):
+                if event.get("type") == "ERROR" or not self._handle_event(collection, event):
                     break
         except ApiError as error:
-            if not error.retryable and error.status != 410:
+            if not error.is_retryable and error.status != 410:
                 with self._changed:
-                    self._unwatchable.add(place)
+                    self._unwatchable.add(collection)
         except UnreachableError:
-            # The look that follows says so.
-            pass
+            pass  # The next poll reports the error.
         finally:
             with self._changed:
-                del self._watches[place]
+                del self._watches[collection]
                 now = time.monotonic()
-                lasted = now - began > _LONGEST_PAUSE
-                for followed in self._followed.values():
-                    if followed.place == place and not followed.settled:
-                        followed.due = min(followed.due, now + (0.0 if lasted else followed.pause))
+                ended_early = now - start <= _MAX_POLL_INTERVAL
+                for tracked in self._tracked.values():
+                    if tracked.collection == collection and not tracked.is_ready:
+                        delay = tracked.poll_interval if ended_early else 0.0
+                        tracked.next_poll = min(tracked.next_poll, now + delay)
                 self._changed.notify_all()
 
-    def _hear(self, place: _Place, event: Manifest) -> bool:
-        """Take in one event; whether anything is still waited for there."""
+    def _handle_event(self, collection: _Collection, event: Manifest) -> bool:
+        """Process a watch event. Return True if the watch is still needed."""
         manifest: Manifest = event["object"]
-        key = key_of(manifest)
+        key = get_object_key(manifest)
         with self._changed:
-            followed = self._followed.get(key)
-            relevant = followed is not None and followed.place == place and not followed.settled
-            if followed is None or not relevant:
-                return self._awaits(place)
-            if not followed.seen or event.get("type") == "DELETED":
-                # The one may be from before it was applied; the other may mean that it has only lost its label.
-                followed.due, followed.overtaken = 0.0, True
+            tracked = self._tracked.get(key)
+            is_relevant = tracked is not None and tracked.collection == collection and not tracked.is_ready
+            if tracked is None or not is_relevant:
+                return self._has_unready(collection)
+            if not tracked.polled or event.get("type") == "DELETED":
+                # An event before the first poll may predate the apply. DELETED may only mean that the label is gone.
+                tracked.next_poll, tracked.needs_poll = 0.0, True
                 self._changed.notify_all()
                 return True
-        readiness = self._judged(manifest)
+        readiness = self._evaluate(manifest)
         with self._changed:
-            if followed.is_news(manifest):
-                followed.take(readiness)
-                followed.newest = _number(manifest)
-                followed.due = math.inf if followed.settled else min(followed.due, time.monotonic() + followed.again)
+            if tracked.update(readiness, manifest):
+                recheck_at = time.monotonic() + tracked.recheck_after
+                tracked.next_poll = math.inf if tracked.is_ready else min(tracked.next_poll, recheck_at)
                 self._changed.notify_all()
-            return self._awaits(place)
+            return self._has_unready(collection)
 
-    def _awaits(self, place: _Place) -> bool:
-        return any(one.place == place and not one.settled for one in self._followed.values())
+    def _has_unready(self, collection: _Collection) -> bool:
+        return any(item.collection == collection and not item.is_ready for item in self._tracked.values())
 
-    def _end_watches(self) -> None:
+    def _stop_watches(self) -> None:
         with self._changed:
             watches = [watch for watch in self._watches.values() if watch]
         for watch in watches:
-            watch.end()
+            watch.stop()
 
     # Threads
 
-    def _is_over(self) -> bool:
-        return self._closed or self._stop.is_set() or self._broken is not None
+    def _is_stopped(self) -> bool:
+        return self._closed or self._stop.is_set() or self._error is not None
 
-    def _start(self, work: Callable[..., None], *arguments: object) -> None:
-        """In a thread that may outlive a process in no way: it hangs for as long as a request may."""
-        thread = threading.Thread(target=self._guarded, args=(work, *arguments), name="readiness", daemon=True)
-        self._threads = [one for one in self._threads if one.is_alive() or one.ident is None] + [thread]
+    def _start_thread(self, target: Callable[..., None], *arguments: object) -> None:
+        def run() -> None:
+            try:
+                target(*arguments)
+            except Exception as error:
+                with self._changed:
+                    self._error = self._error or error
+                    self._changed.notify_all()
+                self._stop_watches()
+
+        # Use a daemon thread so that a blocked request does not keep the process alive.
+        thread = threading.Thread(target=run, name="readiness", daemon=True)
+        self._threads = [other for other in self._threads if other.is_alive() or other.ident is None] + [thread]
         thread.start()
 
-    def _guarded(self, work: Callable[..., None], *arguments: object) -> None:
-        try:
-            work(*arguments)
-        except Exception as error:
-            with self._changed:
-                self._broken = self._broken or error
-                self._changed.notify_all()
-            self._end_watches()
-
-    def _raise_what_broke(self) -> None:
-        if isinstance(self._broken, ClusterError):
-            # Such as a login that is no longer accepted.
-            raise self._broken
-        if self._broken is not None:
-            raise RuntimeError("readiness can't be told") from self._broken
+    def _raise_if_failed(self) -> None:
+        if isinstance(self._error, ClusterError):
+            raise self._error
+        if self._error is not None:
+            raise RuntimeError("the readiness watcher failed") from self._error
 
 
-def _number(manifest: Manifest) -> int:
-    """How new a state is, compared to others of the same object: a larger number is newer.
+class WaitProgressReporter:
+    """A rate-limited progress reporter for one wait, which starts when the reporter is created."""
 
-    Kubernetes 1.35 says that resourceVersions of one kind compare like that; what does not is always news.
-    """
-    version = resource_version_of(manifest)
-    return int(version) if version.isdecimal() else 0
-
-
-_PART_OF_A_LONG_WAIT = 4
-"""The same is said again after a quarter of the wait so far, if that is longer: five minutes take about 15 lines."""
-
-_NAMED = 3
-
-
-class Lines:
-    """The lines of one wait, which begins now."""
-
-    def __init__(self, progress: Callable[[str], None], timeouts: Timeouts = DEFAULT_TIMEOUTS) -> None:
-        self._progress = progress
+    def __init__(self, on_progress: Callable[[str], None], timeouts: Timeouts = DEFAULT_TIMEOUTS) -> None:
+        self._on_progress = on_progress
         self._timeouts = timeouts
-        self._began = time.monotonic()
-        self._shown, self._shown_at = "", 0.0
+        self._start = time.monotonic()
+        self._last_details, self._reported_at = "", 0.0
 
     @property
     def elapsed(self) -> float:
         """Seconds since the wait began."""
-        return time.monotonic() - self._began
+        return time.monotonic() - self._start
 
-    def tell(self, states: Mapping[ObjectKey, Readiness], total: int = 0) -> None:
-        """Say what is waited for, if it is time to.
-
-        :param total: how many are waited for in all, if some of them have no state yet.
-        """
+    def report(self, states: Mapping[ObjectKey, Readiness], total: int = 0) -> None:
+        """Report the objects that are still waiting, if enough time has passed. `total` defaults to `len(states)`."""
         elapsed = self.elapsed
-        if elapsed - self._shown_at < self._timeouts.progress_change:
+        if elapsed - self._reported_at < self._timeouts.progress_change:
             return
-        left = [f"{key} ({one.reason})" for key, one in sorted(states.items()) if one.state == "waiting"]
-        more = [f"and {len(left) - _NAMED} more"] if len(left) > _NAMED else []
-        text = ", ".join(left[:_NAMED] + more)
-        repeated = max(self._timeouts.progress, self._shown_at / _PART_OF_A_LONG_WAIT)
-        if left and elapsed - self._shown_at >= (repeated if text == self._shown else self._timeouts.progress_change):
-            self._shown, self._shown_at = text, elapsed
-            self._progress(f"waiting for {len(left)} of {total or len(states)} objects, {elapsed:.0f} s: {text}")
+        waiting = [f"{key} ({item.message})" for key, item in sorted(states.items()) if item.state == "waiting"]
+        omitted = len(waiting) - _MAX_OBJECTS_PER_LINE
+        details = ", ".join(waiting[:_MAX_OBJECTS_PER_LINE]) + (f", and {omitted} more" if omitted > 0 else "")
+        repeat_interval = max(self._timeouts.progress, self._reported_at * _REPEAT_FRACTION)
+        if waiting and (details != self._last_details or elapsed - self._reported_at >= repeat_interval):
+            self._last_details, self._reported_at = details, elapsed
+            count = f"{len(waiting)} of {total or len(states)}"
+            self._on_progress(f"waiting for {count} objects, {elapsed:.0f}s: {details}")
+
+
+def _parse_resource_version(resource_version: str) -> int:
+    """Return a resourceVersion as a number, or 0 if it is not numeric, so that all such versions compare as equal.
+
+    Since Kubernetes 1.35, the resourceVersions of one resource type are documented to increase numerically.
+    """
+    return int(resource_version) if resource_version.isdecimal() else 0

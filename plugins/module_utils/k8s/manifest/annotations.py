@@ -1,95 +1,77 @@
-"""Why an object that left its source stays in the cluster: protected kinds and keep policies, ours and other tools'."""
+"""Read and write the labels and annotations that control pruning and adoption."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
 
-from ...common.names import ADOPT_ANNOTATION, KEEP_ANNOTATION, OWN_PREFIX, PROTECTED_KINDS
-from .objects import Manifest, ObjectKey, mapping_of
+from ...common.names import ADOPT_ANNOTATION, KEEP_ANNOTATION, OWNER_LABEL, REPLACE_ANNOTATION, RESERVED_PREFIX
+from .objects import Manifest
 
-# Annotation, and the values of it that mean "do not delete", in lower case since Helm and Flux do not look at the case:
-# Helm, Argo CD, Flux, cli-utils, kapp, kluctl and werf as documented.
-_POLICIES: tuple[tuple[str, frozenset[str]], ...] = (
-    (KEEP_ANNOTATION, frozenset({"true"})),
-    ("helm.sh/resource-policy", frozenset({"keep"})),
-    ("argocd.argoproj.io/sync-options", frozenset({"prune=false", "prune=confirm", "delete=false", "delete=confirm"})),
-    ("kustomize.toolkit.fluxcd.io/prune", frozenset({"disabled"})),
-    ("kustomize.toolkit.fluxcd.io/reconcile", frozenset({"disabled"})),
-    ("kustomize.toolkit.fluxcd.io/ssa", frozenset({"ignore"})),
-    ("cli-utils.sigs.k8s.io/on-remove", frozenset({"keep"})),
-    ("client.lifecycle.config.k8s.io/deletion", frozenset({"detach"})),
-    ("kapp.k14s.io/delete-strategy", frozenset({"orphan"})),
-    ("kluctl.io/skip-delete", frozenset({"true"})),
-    ("werf.io/ownership", frozenset({"anyone"})),
-)
-_LABELS: tuple[tuple[str, str], ...] = (
-    # Rancher Fleet and k3s, by the library that both apply with (rancher/wrangler, pkg/apply).
-    ("objectset.rio.cattle.io/prune", "false"),
-)
+# The values are lowercase because Helm and Flux compare them case-insensitively.
+_KEEP_ANNOTATIONS = {
+    KEEP_ANNOTATION: {"true"},
+    "helm.sh/resource-policy": {"keep"},
+    "argocd.argoproj.io/sync-options": {"prune=false", "prune=confirm", "delete=false", "delete=confirm"},
+    "kustomize.toolkit.fluxcd.io/prune": {"disabled"},
+    "kustomize.toolkit.fluxcd.io/reconcile": {"disabled"},
+    "kustomize.toolkit.fluxcd.io/ssa": {"ignore"},
+    "cli-utils.sigs.k8s.io/on-remove": {"keep"},
+    "client.lifecycle.config.k8s.io/deletion": {"detach"},
+    "kapp.k14s.io/delete-strategy": {"orphan"},
+    "kluctl.io/skip-delete": {"true"},
+    "werf.io/ownership": {"anyone"},
+}
+# Rancher Fleet and k3s use a label (rancher/wrangler, pkg/apply).
+_KEEP_LABELS = {"objectset.rio.cattle.io/prune": "false"}
+_SECTIONS = ("labels", "annotations")
 
 
-def keep_reason(
-    key: ObjectKey,
-    labels: Mapping[str, str],
-    annotations: Mapping[str, str],
-    owner_references: list[dict[str, Any]],
-) -> str:
-    """Why this live object is never pruned, empty when it may be."""
-    if key.group_kind in PROTECTED_KINDS:
-        return "protected kind, never deleted automatically"
-    for annotation, values in _POLICIES:
+def find_keep_policy(labels: Mapping[str, str], annotations: Mapping[str, str]) -> str | None:
+    """Describe the annotation or label that prevents deletion of an object. Policies of other tools also count."""
+    for annotation, values in _KEEP_ANNOTATIONS.items():
         for value in annotations.get(annotation, "").split(","):
             if value.strip().lower() in values:
                 return f"annotation {annotation}: {value.strip()}"
-    for label, value in _LABELS:
-        if labels.get(label) == value:
-            return f"label {label}: {value}"
-    for reference in owner_references:
-        if reference.get("controller"):
-            return f"belongs to {reference.get('kind')} {reference.get('name')}, which controls it"
-    return ""
+    return next((f"label {name}: {value}" for name, value in _KEEP_LABELS.items() if labels.get(name) == value), None)
 
 
-def may_take_volumes(key: ObjectKey) -> bool:
-    """Whether deleting an object of this kind can take PersistentVolumeClaims with it."""
-    return key.group_kind == ("apps", "StatefulSet")
+def get_owner_label(manifest: Manifest) -> str:
+    """Return the add-on that an object is labeled with, or an empty string."""
+    return str((manifest["metadata"].get("labels") or {}).get(OWNER_LABEL, ""))
 
 
-def volume_reason(live: Manifest) -> str:
-    """Why a live StatefulSet is never pruned: Kubernetes deletes its claims with it when it says so itself."""
-    policy = mapping_of(mapping_of(live.get("spec")).get("persistentVolumeClaimRetentionPolicy"))
-    if policy.get("whenDeleted") == "Delete":
-        return "its PersistentVolumeClaims would go with it (persistentVolumeClaimRetentionPolicy.whenDeleted)"
-    return ""
+def has_adopt_annotation(manifest: Manifest) -> bool:
+    """Return True if the object is to be adopted even if it has another owner or adoption would change it."""
+    return _is_true(manifest, ADOPT_ANNOTATION)
 
 
-# The collection's own labels and annotations on an object: always those of the source, whatever else is left alone.
+def has_replace_annotation(manifest: Manifest) -> bool:
+    """Return True if the object may be deleted and recreated when an immutable field changes."""
+    return _is_true(manifest, REPLACE_ANNOTATION)
 
 
-_PARTS = ("labels", "annotations")
-
-
-def without_own_marks(manifest: Manifest) -> Manifest:
+def without_reserved_metadata(manifest: Manifest) -> Manifest:
+    """Return a copy without the collection's own labels and annotations."""
     metadata = dict(manifest["metadata"])
-    for part in _PARTS:
-        if _own(metadata.get(part)):
-            metadata[part] = {name: value for name, value in metadata[part].items() if not name.startswith(OWN_PREFIX)}
+    for section in _SECTIONS:
+        if reserved := _get_reserved(metadata.get(section)):
+            metadata[section] = {name: value for name, value in metadata[section].items() if name not in reserved}
     return {**manifest, "metadata": metadata}
 
 
-def with_own_marks_of(manifest: Manifest, source: Manifest) -> Manifest:
+def with_reserved_metadata(manifest: Manifest, source: Manifest) -> Manifest:
+    """Return a copy with the collection's own labels and annotations from `source`."""
     metadata = dict(manifest["metadata"])
-    for part in _PARTS:
-        if own := _own(source["metadata"].get(part)):
-            metadata[part] = {**(metadata.get(part) or {}), **own}
+    for section in _SECTIONS:
+        if reserved := _get_reserved(source["metadata"].get(section)):
+            metadata[section] = {**(metadata.get(section) or {}), **reserved}
     return {**manifest, "metadata": metadata}
 
 
-def _own(marks: Any) -> dict[str, Any]:
-    return {name: value for name, value in (marks or {}).items() if name.startswith(OWN_PREFIX)}
+def _is_true(manifest: Manifest, annotation: str) -> bool:
+    return bool((manifest["metadata"].get("annotations") or {}).get(annotation) == "true")
 
 
-def adoption_asked(manifest: Manifest) -> bool:
-    """Whether the source says of this object that it is to be taken over, whoever has it and whatever changes."""
-    return bool((manifest["metadata"].get("annotations") or {}).get(ADOPT_ANNOTATION) == "true")
+def _get_reserved(values: Mapping[str, Any] | None) -> dict[str, Any]:
+    return {name: value for name, value in (values or {}).items() if name.startswith(RESERVED_PREFIX)}

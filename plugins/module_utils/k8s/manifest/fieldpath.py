@@ -1,4 +1,4 @@
-"""Single fields of an object by path: what stands there, the same field in another state, a copy that differs in it."""
+"""Read and modify object fields by path, and match list items by key as server-side apply does."""
 
 from __future__ import annotations
 
@@ -7,68 +7,18 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ...common.names import OWN_PREFIX
+from ...common.names import RESERVED_PREFIX
 from .objects import Manifest, ObjectKey
 
-# Fields that a definition names, for some of its objects or for all: those to leave alone, those to hide.
+FieldPath = tuple[str, ...]
+"""The unescaped segments of a JSON pointer (RFC 6901). A list item is addressed by its index."""
 
+ListItemKey = tuple[str, ...]
 
-Path = tuple[str, ...]
-"""The steps of a JSON pointer (RFC 6901), unescaped; a step into a list is its index."""
+MISSING: Any = object()
+"""Sentinel for a missing field, because `None` is a valid value."""
 
-
-@dataclass(frozen=True, slots=True)
-class FieldRule:
-    """``paths`` in the objects that match; what is ``None`` matches everything."""
-
-    paths: tuple[Path, ...]
-    group: str | None = None
-    kind: str | None = None
-    namespace: str | None = None
-    name: str | None = None
-
-    @classmethod
-    def of(cls, entry: Mapping[str, Any]) -> FieldRule:
-        """Of an entry of ``ignore`` or ``mask`` in a definition."""
-        paths = tuple(path_of_pointer(pointer) for pointer in entry["pointers"])
-        return cls(paths, entry.get("group"), entry.get("kind"), entry.get("namespace"), entry.get("name"))
-
-    def matches(self, key: ObjectKey) -> bool:
-        wanted = (self.group, self.kind, self.namespace, self.name)
-        return all(rule in (None, value) for rule, value in zip(wanted, key.to_json(), strict=True))
-
-
-def paths_for(rules: Iterable[FieldRule], key: ObjectKey) -> list[Path]:
-    """All paths that the rules name for one object, in their order."""
-    return [path for rule in rules if rule.matches(key) for path in rule.paths]
-
-
-_IDENTITY = frozenset({("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace")})
-_MARKS = (("metadata", "labels"), ("metadata", "annotations"))
-
-
-def why_never_ignored(path: Path) -> str:
-    """Why a field can't be left to others, in a clause; empty if it can."""
-    if path == ("metadata",):
-        return "holds the name of the object, give fields in it such as /metadata/annotations"
-    if path[:1] in _IDENTITY or path[:2] in _IDENTITY:
-        return "tells which object it is, which can't be left to others"
-    if path[0] == "status":
-        return "is never sent, so it needs no entry"
-    if path[:2] in _MARKS and len(path) > 2 and path[2].startswith(OWN_PREFIX):
-        return f"is of this collection itself, as all of {OWN_PREFIX}"
-    return ""
-
-
-def path_of_pointer(pointer: str) -> Path:
-    """``/metadata/annotations/a.io~1b`` to ``("metadata", "annotations", "a.io/b")``."""
-    return tuple(step.replace("~1", "/").replace("~0", "~") for step in pointer.split("/")[1:])
-
-
-# Which items of two lists are the same one: by fields that tell items apart, as server-side apply goes by keys.
-
-
-LIST_KEYS: tuple[tuple[str, ...], ...] = (
+LIST_MAP_KEYS: tuple[tuple[str, ...], ...] = (
     ("mountPath",),
     ("devicePath",),
     ("containerPort", "protocol"),
@@ -81,128 +31,171 @@ LIST_KEYS: tuple[tuple[str, ...], ...] = (
     ("ip",),
     ("topologyKey", "whenUnsatisfiable"),
 )
-"""Fields by which items may be told apart, the first that does. Source: ``x-kubernetes-list-map-keys`` of the built-in
-kinds. What only some lists have comes before ``name``, which mounts and ports have as well, and not always their own.
+"""Candidate keys for list items in order of preference, from `x-kubernetes-list-map-keys` of the built-in kinds.
+
+Mount and port keys come before `name`, because mounts and ports also have names, which are not always unique.
 """
 
-_DEFAULTS = {"protocol": "TCP"}
+_KEY_DEFAULTS = {"protocol": "TCP"}
+_IDENTITY_PATHS = frozenset({("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace")})
+_LABEL_AND_ANNOTATION_PATHS = (("metadata", "labels"), ("metadata", "annotations"))
 
-Key = tuple[str, ...]
+
+@dataclass(frozen=True, slots=True)
+class FieldRule:
+    """Field paths that apply to matching objects. A selector that is `None` matches every object."""
+
+    paths: tuple[FieldPath, ...]
+    group: str | None = None
+    kind: str | None = None
+    namespace: str | None = None
+    name: str | None = None
+
+    @classmethod
+    def from_entry(cls, entry: Mapping[str, Any]) -> FieldRule:
+        """Build a rule from an `ignore` or `mask` entry of an add-on definition."""
+        paths = tuple(parse_json_pointer(pointer) for pointer in entry["pointers"])
+        return cls(paths, entry.get("group"), entry.get("kind"), entry.get("namespace"), entry.get("name"))
+
+    def matches(self, key: ObjectKey) -> bool:
+        """Return whether the rule applies to an object."""
+        selectors = (self.group, self.kind, self.namespace, self.name)
+        return all(selector in (None, value) for selector, value in zip(selectors, key.to_json(), strict=True))
 
 
-def key_fields(*lists: list[Any]) -> tuple[str, ...] | None:
-    """The first fields that tell the items of each of these lists apart; ``None`` when none do."""
+def get_rule_paths(rules: Iterable[FieldRule], key: ObjectKey) -> list[FieldPath]:
+    """Return the paths of all rules that match an object, in order."""
+    return [path for rule in rules if rule.matches(key) for path in rule.paths]
+
+
+def get_ignore_path_error(path: FieldPath) -> str:
+    """Return the reason why a field cannot be ignored, or an empty string if it can."""
+    if path == ("metadata",):
+        return "cannot be ignored because it contains the object name (use a subfield such as /metadata/annotations)"
+    if path[:1] in _IDENTITY_PATHS or path[:2] in _IDENTITY_PATHS:
+        return "cannot be ignored because it identifies the object"
+    if path[0] == "status":
+        return "does not need to be ignored because status is never applied"
+    if path[:2] in _LABEL_AND_ANNOTATION_PATHS and len(path) > 2 and path[2].startswith(RESERVED_PREFIX):
+        return f"cannot be ignored because the prefix {RESERVED_PREFIX} is reserved"
+    return ""
+
+
+def parse_json_pointer(pointer: str) -> FieldPath:
+    """Parse a JSON pointer: `/metadata/labels/a.io~1b` becomes `("metadata", "labels", "a.io/b")`."""
+    return tuple(step.replace("~1", "/").replace("~0", "~") for step in pointer.split("/")[1:])
+
+
+def find_key_fields(*lists: list[Any]) -> tuple[str, ...] | None:
+    """Return the first `LIST_MAP_KEYS` entry that uniquely identifies the items of every list, or `None`."""
     if not all(isinstance(item, dict) for items in lists for item in items):
         return None
-    return next((fields for fields in LIST_KEYS if all(_tell_apart(fields, items) for items in lists)), None)
+    return next((fields for fields in LIST_MAP_KEYS if all(_is_unique_key(fields, items) for items in lists)), None)
 
 
-def key_of(fields: tuple[str, ...], item: dict[str, Any]) -> Key:
-    return tuple(str(item.get(name) or _DEFAULTS.get(name, "")) for name in fields)
+def get_list_item_key(fields: tuple[str, ...], item: dict[str, Any]) -> ListItemKey:
+    """Return the values of an item's key fields, with defaults applied."""
+    return tuple(str(item.get(name) or _KEY_DEFAULTS.get(name, "")) for name in fields)
 
 
-def title_of(fields: tuple[str, ...], item: dict[str, Any]) -> str:
-    """An item as a step of a path that people read: ``[name="web"]``."""
-    given = (f"{name}={json.dumps(item[name])}" for name in fields if name in item)
-    return f"[{','.join(given)}]"
+def format_list_item_key(fields: tuple[str, ...], item: dict[str, Any]) -> str:
+    """Format an item's key fields as a readable path segment: `[name="web"]`."""
+    pairs = (f"{name}={json.dumps(item[name])}" for name in fields if name in item)
+    return f"[{','.join(pairs)}]"
 
 
-def counterparts(items: list[Any], others: list[Any]) -> list[int | None]:
-    """For each item its index in the other list, ``None`` when it isn't there, or when that can't be told.
+def match_list_items(items: list[Any], others: list[Any]) -> list[int | None]:
+    """For each entry in `items`, return the index of its match in `others`, or `None` if there is no match.
 
-    Items that no fields tell apart go by their index, while both lists are equally long.
+    Items without a unique key are matched by position, but only if both lists have the same length.
     """
-    fields = key_fields(items, others)
+    fields = find_key_fields(items, others)
     if fields is None:
         return list(range(len(items))) if len(items) == len(others) else [None] * len(items)
-    places = {key_of(fields, other): index for index, other in enumerate(others)}
-    return [places.get(key_of(fields, item)) for item in items]
+    indexes = {get_list_item_key(fields, other): index for index, other in enumerate(others)}
+    return [indexes.get(get_list_item_key(fields, item)) for item in items]
 
 
-def _tell_apart(fields: tuple[str, ...], items: list[dict[str, Any]]) -> bool:
-    if not all(isinstance(item.get(fields[0]), str | int) for item in items):
-        return False
-    return len({key_of(fields, item) for item in items}) == len(items)
-
-
-NOTHING: Any = object()
-"""Stands for a field that is not there, where ``None`` is a value."""
-
-
-def value_at(value: Any, path: Path) -> Any:
-    """What stands at a path, ``NOTHING`` when nothing does."""
+def get_field(value: Any, path: FieldPath) -> Any:
+    """Return the value at a path, or `MISSING`."""
     for step in path:
         if isinstance(value, dict) and step in value:
             value = value[step]
         elif isinstance(value, list) and _is_index(step) and int(step) < len(value):
             value = value[int(step)]
         else:
-            return NOTHING
+            return MISSING
     return value
 
 
-def value_in(live: Any, body: Any, path: Path) -> Any:
-    """What stands in the live object at the place of a path of the body, ``NOTHING`` also without such a place."""
-    place = place_in(live, body, path)
-    return NOTHING if place is None else value_at(live, place)
+def get_live_field(live: Any, desired: Any, path: FieldPath) -> Any:
+    """Return the live value that corresponds to a path in the desired object, or `MISSING`."""
+    live_path = find_live_path(live, desired, path)
+    return MISSING if live_path is None else get_field(live, live_path)
 
 
-def place_in(live: Any, body: Any, path: Path) -> Path | None:
-    """The path in the live object of what stands at a path of the body; lists may have another order.
+def find_live_path(live: Any, desired: Any, path: FieldPath) -> FieldPath | None:
+    """Translate a path in the desired object to the live object, whose lists may be in a different order.
 
-    ``None`` when there is no such place; a field that is missing in a mapping that is there has one.
+    Return `None` if there is no corresponding path. The last field may be missing if its parent map exists.
     """
-    found: list[str] = []
+    live_path: list[str] = []
     for step in path:
-        if isinstance(body, list) and isinstance(live, list):
-            index = counterparts(body, live)[int(step)] if _is_index(step) and int(step) < len(body) else None
+        if isinstance(desired, list) and isinstance(live, list):
+            index = match_list_items(desired, live)[int(step)] if _is_index(step) and int(step) < len(desired) else None
             if index is None:
                 return None
-            found.append(str(index))
-            body, live = body[int(step)], live[index]
-        elif isinstance(body, dict) and isinstance(live, dict) and step in body:
-            found.append(step)
-            body, live = body[step], live.get(step)
+            live_path.append(str(index))
+            desired, live = desired[int(step)], live[index]
+        elif isinstance(desired, dict) and isinstance(live, dict) and step in desired:
+            live_path.append(step)
+            desired, live = desired[step], live.get(step)
         else:
             return None
-    return tuple(found)
+    return tuple(live_path)
 
 
-def _is_index(step: str) -> bool:
-    # RFC 6901 knows no other way to write one, so that one item has one path.
-    return step == "0" or (step.isascii() and step.isdecimal() and step[0] != "0")
-
-
-def with_value(value: Any, path: Path, new: Any) -> Any:
-    """A copy in which the field at a path is ``new``, or is gone for ``NOTHING``; all above it must be there."""
+def with_field(value: Any, path: FieldPath, new_value: Any) -> Any:
+    """Return a copy with a field set to `new_value`, or removed for `MISSING`. The parent field must exist."""
     step, rest = path[0], path[1:]
     if isinstance(value, list):
-        at = int(step)
-        if not rest and new is NOTHING:
-            return [*value[:at], *value[at + 1 :]]
-        return [*value[:at], with_value(value[at], rest, new) if rest else new, *value[at + 1 :]]
-    if not rest and new is NOTHING:
-        return {key: one for key, one in value.items() if key != step}
-    return {**value, step: with_value(value[step], rest, new) if rest else new}
+        index = int(step)
+        if not rest and new_value is MISSING:
+            return [*value[:index], *value[index + 1 :]]
+        return [*value[:index], with_field(value[index], rest, new_value) if rest else new_value, *value[index + 1 :]]
+    if not rest and new_value is MISSING:
+        return {key: item for key, item in value.items() if key != step}
+    return {**value, step: with_field(value[step], rest, new_value) if rest else new_value}
 
 
-def without_fields(manifest: Manifest, paths: Iterable[Path]) -> Manifest:
-    """:param paths: of fields that are there; of items of one list the last first."""
+def without_fields(manifest: Manifest, paths: Iterable[FieldPath]) -> Manifest:
+    """Return a copy without the given existing fields. Items of one list must be in descending index order."""
     for path in paths:
-        manifest = with_value(manifest, path, NOTHING)
+        manifest = with_field(manifest, path, MISSING)
     return manifest
 
 
-def emptied_in(body: Any, live: Any, above: Path = ()) -> Iterator[Path]:
-    """Paths of the body with an empty mapping or list, where the live object has one that is not."""
-    if isinstance(body, dict) and isinstance(live, dict):
-        for name, value in body.items():
-            other, path = live.get(name), (*above, name)
-            if isinstance(value, dict | list) and not value and other and type(other) is type(value):
+def find_emptied_fields(desired: Any, live: Any, prefix: FieldPath = ()) -> Iterator[FieldPath]:
+    """Yield the paths of maps and lists that are empty in the desired object but not in the live object."""
+    if isinstance(desired, dict) and isinstance(live, dict):
+        for name, value in desired.items():
+            live_value, path = live.get(name), (*prefix, name)
+            if isinstance(value, dict | list) and not value and live_value and type(live_value) is type(value):
                 yield path
             else:
-                yield from emptied_in(value, other, path)
-    elif isinstance(body, list) and isinstance(live, list):
-        for index, there in enumerate(counterparts(body, live)):
-            if there is not None:
-                yield from emptied_in(body[index], live[there], (*above, str(index)))
+                yield from find_emptied_fields(value, live_value, path)
+    elif isinstance(desired, list) and isinstance(live, list):
+        for index, live_index in enumerate(match_list_items(desired, live)):
+            if live_index is not None:
+                yield from find_emptied_fields(desired[index], live[live_index], (*prefix, str(index)))
+
+
+def _is_unique_key(fields: tuple[str, ...], items: list[dict[str, Any]]) -> bool:
+    if not all(isinstance(item.get(fields[0]), str | int) for item in items):
+        return False
+    return len({get_list_item_key(fields, item) for item in items}) == len(items)
+
+
+def _is_index(step: str) -> bool:
+    # RFC 6901 forbids leading zeros, so each item has exactly one path.
+    return step == "0" or (step.isascii() and step.isdecimal() and step[0] != "0")

@@ -1,46 +1,46 @@
-"""The object graph inside an add-on: what has to be applied, or ready, before what, read from the objects themselves.
+"""Infer the apply order of an add-on's objects from their references and `depends-on` annotations.
 
-The edges say what one object needs of another. Webhook configurations come after everything else: theirs would refuse
-the add-on's own objects until the pods that answer are there.
+Webhook configurations are applied last, because a webhook without a running backend would reject the other objects.
 """
 
 from __future__ import annotations
 
 import graphlib
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from enum import StrEnum
 from itertools import pairwise
 from typing import Any
 
-from ...common.dag import Edge, Graph, Need, Node
+from ...common.dag import Edge, Graph, Node, Requirement, find_reachable
 from ...common.errors import GraphError
 from ...common.names import DEPENDS_ON_ANNOTATION, RBAC_GROUP
-from ...common.text import listed
-from .crds import is_definition, kinds_of_definition
-from .kinds import ANSWERS_SERVICES, API_SERVICE, WEBHOOK_CONFIGURATIONS
-from .objects import GroupKind, Manifest, ObjectKey, key_of, mapping_of, mappings_of, split_api_version
-from .workloads import pod_labels, pod_spec
+from ...common.text import format_list
+from .crds import is_crd, list_crd_kinds
+from .kinds import API_SERVICE, SERVICE_BACKEND_KINDS, WEBHOOK_CONFIGURATION_KINDS
+from .objects import GroupKind, Manifest, ObjectKey, as_dict, as_dict_list, get_object_key, split_api_version
+from .workloads import get_pod_labels, get_pod_spec
 
-PREREQUISITES: frozenset[GroupKind] = frozenset(
+PREREQUISITE_KINDS: frozenset[GroupKind] = frozenset(
     {("", "Namespace"), ("apiextensions.k8s.io", "CustomResourceDefinition")}
 )
-"""What is applied, and waited for, before everything else of an add-on."""
+"""Kinds that are applied and awaited before all other objects of an add-on."""
 
-_ACCOUNT: GroupKind = ("", "ServiceAccount")
+_SERVICE_ACCOUNT: GroupKind = ("", "ServiceAccount")
 _CONFIG_MAP: GroupKind = ("", "ConfigMap")
 _SECRET: GroupKind = ("", "Secret")
-_ACCOUNT_OF_TOKEN = "kubernetes.io/service-account.name"
-_PRIORITY: GroupKind = ("scheduling.k8s.io", "PriorityClass")
-_RUNTIME: GroupKind = ("node.k8s.io", "RuntimeClass")
-_STORAGE: GroupKind = ("storage.k8s.io", "StorageClass")
-_CLUSTER_SCOPED = (_PRIORITY, _RUNTIME)
+_TOKEN_ACCOUNT_ANNOTATION = "kubernetes.io/service-account.name"
+_PRIORITY_CLASS: GroupKind = ("scheduling.k8s.io", "PriorityClass")
+_RUNTIME_CLASS: GroupKind = ("node.k8s.io", "RuntimeClass")
+_STORAGE_CLASS: GroupKind = ("storage.k8s.io", "StorageClass")
+_CLUSTER_SCOPED = (_PRIORITY_CLASS, _RUNTIME_CLASS)
 
-# Only a tie-break between objects that no edge orders: what others read comes first, what intercepts them last.
+# Commonly referenced kinds come first, and admission webhooks last.
 _RANKS: dict[GroupKind, int] = {
-    **dict.fromkeys(PREREQUISITES, 0),
-    _PRIORITY: 1,
-    _STORAGE: 1,
-    _ACCOUNT: 2,
+    **dict.fromkeys(PREREQUISITE_KINDS, 0),
+    _PRIORITY_CLASS: 1,
+    _STORAGE_CLASS: 1,
+    _SERVICE_ACCOUNT: 2,
     (RBAC_GROUP, "ClusterRole"): 2,
     (RBAC_GROUP, "Role"): 2,
     (RBAC_GROUP, "ClusterRoleBinding"): 3,
@@ -50,202 +50,231 @@ _RANKS: dict[GroupKind, int] = {
     ("", "PersistentVolume"): 2,
     ("", "PersistentVolumeClaim"): 3,
     ("", "Service"): 4,
-    **dict.fromkeys(WEBHOOK_CONFIGURATIONS, 9),
+    **dict.fromkeys(WEBHOOK_CONFIGURATION_KINDS, 9),
 }
 _DEFAULT_RANK = 5
 
-_MOST_NAMED = 10
-
-BY_USER = "depends-on"
-"""The reason of edges that people asked for."""
-
-ANSWERS = "answers it"
-CONVERTS = "converts its kind"
-"""The reasons of edges to a Service, and the workloads behind it, that the API server asks."""
+_MAX_LISTED = 10
 
 Edges = dict[ObjectKey, dict[ObjectKey, Edge[ObjectKey]]]
-"""Of each object, by what it comes after, strongest first: the last ones are given up first."""
+"""The edges of each object by dependency, strongest first. Cycles are broken at the weakest edge."""
 
 
-def rank_of(key: ObjectKey) -> int:
+class EdgeReason(StrEnum):
+    """The edge reasons that affect decisions. Compare members, because the values are only for messages."""
+
+    DEPENDS_ON = "depends-on"
+    SERVICE_BACKEND = "service backend"
+    CONVERSION_WEBHOOK = "conversion webhook"
+
+
+def get_apply_rank(key: ObjectKey) -> int:
+    """Return the rank that orders objects with no dependency between them, lowest first."""
     return _RANKS.get(key.group_kind, _DEFAULT_RANK)
 
 
 @dataclass(frozen=True, slots=True)
-class ObjectOrder:
-    """What each of some objects comes after, without a cycle.
+class ObjectGraph:
+    """An acyclic graph of the dependencies between objects.
 
-    ``warnings`` tell, of an object, where a ``depends-on`` annotation overruled what the objects themselves say.
+    `warnings` describes, for each object, the inferred edges that were dropped to break a cycle.
     """
 
     edges: dict[ObjectKey, list[Edge[ObjectKey]]]
     warnings: dict[ObjectKey, list[str]]
 
     @classmethod
-    def of(cls, manifests: Iterable[Manifest]) -> ObjectOrder:
-        """The order of these objects; what they name beyond them is left out.
+    def from_manifests(cls, manifests: Iterable[Manifest]) -> ObjectGraph:
+        """Build the graph, ignoring references to objects outside `manifests`.
 
-        :raises GraphError: for ``depends-on`` annotations that can't be read, form a cycle, or can't be followed.
+        Raises:
+            GraphError: The `depends-on` annotations are malformed, form a cycle or cannot be satisfied.
         """
-        objects = {key_of(manifest): manifest for manifest in manifests}
-        links = _Links(objects)
-        edges = {key: links.of(key) for key in objects}
-        warnings = _without_cycles(edges)
-        later = _after_webhooks(edges)
-        others = [key for key in edges if key not in later]
-        for key in [key for key in later if key.group_kind in WEBHOOK_CONFIGURATIONS]:
-            need: Need = "ended" if links.answered(key) else "applied"
-            edges[key] = {other: Edge(other, "webhooks come last", need) for other in others} | edges[key]
-        return cls({key: list(after.values()) for key, after in edges.items()}, warnings)
+        objects = {get_object_key(manifest): manifest for manifest in manifests}
+        finder = _EdgeFinder(objects)
+        edges = {key: finder.find_edges(key) for key in objects}
+        warnings = _break_cycles(edges)
+        last = _find_webhooks_and_dependents(edges)
+        others = [key for key in edges if key not in last]
+        for key in [key for key in last if key.group_kind in WEBHOOK_CONFIGURATION_KINDS]:
+            requirement: Requirement = "ended" if finder.has_known_backends(key) else "applied"
+            edges[key] = {other: Edge(other, "webhooks are applied last", requirement) for other in others} | edges[key]
+        return cls({key: list(dependencies.values()) for key, dependencies in edges.items()}, warnings)
 
-    def among(self, key: ObjectKey, present: Collection[ObjectKey]) -> list[Edge[ObjectKey]]:
-        """What an object comes after, of these."""
-        return [edge for edge in self.edges[key] if edge.key in present]
+    def get_edges_within(self, key: ObjectKey, keys: Collection[ObjectKey]) -> list[Edge[ObjectKey]]:
+        """Return the edges from an object to its dependencies in `keys`."""
+        return [edge for edge in self.edges[key] if edge.key in keys]
 
-    def needs(self, key: ObjectKey, other: ObjectKey) -> bool:
-        """Whether an object comes after another one, directly or through others."""
-        return other in _reached([key], lambda one: [edge.key for edge in self.edges[one]])
+    def has_dependency(self, key: ObjectKey, dependency: ObjectKey) -> bool:
+        """Return whether an object depends on another, directly or transitively."""
+        return dependency in find_reachable([key], lambda node: [edge.key for edge in self.edges[node]])
 
-    def layers(self, keys: Iterable[ObjectKey]) -> dict[ObjectKey, int]:
-        """In which layer, from 1, each of these objects is applied, if all of them are."""
-        wanted = set(keys)
-        first = {key for key in wanted if key.group_kind in PREREQUISITES}
+    def assign_layers(self, keys: Iterable[ObjectKey]) -> dict[ObjectKey, int]:
+        """Return the apply layer of each object in `keys`, starting at 1. Other objects are ignored."""
+        selected = set(keys)
+        prerequisites = {key for key in selected if key.group_kind in PREREQUISITE_KINDS}
         layers: list[list[ObjectKey]] = []
-        for part in (first, wanted - first):
+        for phase in (prerequisites, selected - prerequisites):
             graph: Graph[ObjectKey, None] = Graph()
-            for key in part:
-                graph.add(Node(key, lambda: None, self.among(key, part), rank_of(key)))
-            layers += graph.order()
+            for key in phase:
+                graph.add(Node(key, lambda: None, self.get_edges_within(key, phase), get_apply_rank(key)))
+            layers += graph.sort_into_layers()
         return {key: number for number, layer in enumerate(layers, 1) for key in layer}
 
 
-def check_order(manifests: Collection[Manifest]) -> None:
-    """Find out before anything is written whether all objects of an add-on can be put in order.
+def validate_object_graph(manifests: Collection[Manifest]) -> None:
+    """Check that the objects of an add-on can be ordered.
 
-    :raises GraphError: as ``ObjectOrder.of``, and for a ``depends-on`` annotation that names nothing of the add-on.
+    Raises:
+        GraphError: The graph cannot be built, or a `depends-on` target is not another object of the add-on.
     """
-    everything = {key_of(manifest) for manifest in manifests}
+    keys = {get_object_key(manifest) for manifest in manifests}
     unknown: list[str] = []
     for manifest in manifests:
-        key = key_of(manifest)
-        named = [blocker for blocker in _depends_on(manifest, key) if blocker not in everything or blocker == key]
-        unknown += [f"{key} -> {blocker}" for blocker in named]
+        key = get_object_key(manifest)
+        invalid = [
+            dependency for dependency in _parse_depends_on(manifest, key) if dependency not in keys or dependency == key
+        ]
+        unknown += [f"{key} -> {dependency}" for dependency in invalid]
     if unknown:
         raise GraphError(
-            f"annotation {DEPENDS_ON_ANNOTATION} names what is no other object of this add-on: "
-            f"{listed(unknown, _MOST_NAMED)}",
-            hint="correct it; between add-ons use dependsOn of the definition",
+            f"annotation {DEPENDS_ON_ANNOTATION} must refer to other objects of this add-on: "
+            f"{format_list(unknown, _MAX_LISTED)}",
+            hint="fix the annotation, or use dependsOn in the add-on definition to depend on another add-on",
         )
-    ObjectOrder.of(manifests)
+    ObjectGraph.from_manifests(manifests)
 
 
-class _Links:
-    """Finds what each object of an add-on names of the others."""
+def list_pod_references(pod: dict[str, Any]) -> Iterator[tuple[GroupKind, str]]:
+    """Return the kind and name of each object that a pod needs in order to start."""
+    references: list[tuple[GroupKind, Any]] = [(_SERVICE_ACCOUNT, pod.get("serviceAccountName"))]
+    references += [(_PRIORITY_CLASS, pod.get("priorityClassName")), (_RUNTIME_CLASS, pod.get("runtimeClassName"))]
+    references += [(_SECRET, secret.get("name")) for secret in as_dict_list(pod.get("imagePullSecrets"))]
+    for volume in as_dict_list(pod.get("volumes")):
+        references.append((_CONFIG_MAP, _get(volume, "configMap", "name")))
+        references.append((_SECRET, _get(volume, "secret", "secretName")))
+        references.append((("", "PersistentVolumeClaim"), _get(volume, "persistentVolumeClaim", "claimName")))
+        for source in as_dict_list(_get(volume, "projected", "sources")):
+            references.append((_CONFIG_MAP, _get(source, "configMap", "name")))
+            references.append((_SECRET, _get(source, "secret", "name")))
+    for container in [*as_dict_list(pod.get("initContainers")), *as_dict_list(pod.get("containers"))]:
+        for source in as_dict_list(container.get("envFrom")):
+            references.append((_CONFIG_MAP, _get(source, "configMapRef", "name")))
+            references.append((_SECRET, _get(source, "secretRef", "name")))
+        for variable in as_dict_list(container.get("env")):
+            references.append((_CONFIG_MAP, _get(variable, "valueFrom", "configMapKeyRef", "name")))
+            references.append((_SECRET, _get(variable, "valueFrom", "secretKeyRef", "name")))
+    return ((kind, name) for kind, name in references if isinstance(name, str) and name)
+
+
+class _EdgeFinder:
+    """An index of an add-on's objects that resolves the references between them."""
 
     def __init__(self, objects: Mapping[ObjectKey, Manifest]) -> None:
         self._objects = objects
-        self._definitions: dict[GroupKind, ObjectKey] = {}
-        self._apis: dict[tuple[str, str], ObjectKey] = {}
+        self._crds: dict[GroupKind, ObjectKey] = {}
+        self._api_services: dict[tuple[str, str], ObjectKey] = {}
         self._bindings: dict[tuple[str, str], list[ObjectKey]] = {}
-        self._answering: dict[str, list[tuple[ObjectKey, dict[str, Any]]]] = {}
+        self._backends: dict[str, list[tuple[ObjectKey, dict[str, Any]]]] = {}
         for key, manifest in objects.items():
-            if is_definition(manifest):
-                self._definitions |= {(group, kind): key for group, _, kind, _ in kinds_of_definition(manifest)}
+            if is_crd(manifest):
+                self._crds |= {(group, kind): key for group, _, kind, _ in list_crd_kinds(manifest)}
             elif key.group_kind == API_SERVICE:
-                spec = mapping_of(manifest.get("spec"))
-                # One without a service is answered by the API server itself.
+                spec = as_dict(manifest.get("spec"))
+                # The API server itself serves an APIService that has no Service.
                 if spec.get("service"):
-                    self._apis[str(spec.get("group")), str(spec.get("version"))] = key
+                    self._api_services[str(spec.get("group")), str(spec.get("version"))] = key
             elif key.group == RBAC_GROUP:
-                for account in _accounts(manifest, key):
+                for account in _list_bound_accounts(manifest, key):
                     self._bindings.setdefault(account, []).append(key)
-            elif key.group_kind in ANSWERS_SERVICES and (labels := pod_labels(manifest)):
-                self._answering.setdefault(key.namespace, []).append((key, labels))
+            elif key.group_kind in SERVICE_BACKEND_KINDS and (labels := get_pod_labels(manifest)):
+                self._backends.setdefault(key.namespace, []).append((key, labels))
 
-    def of(self, key: ObjectKey) -> dict[ObjectKey, Edge[ObjectKey]]:
-        """The edges to other objects of the add-on, one to each."""
-        found: dict[ObjectKey, Edge[ObjectKey]] = {}
-        for edge in (*self._wished(key), *self._derived(key)):
+    def find_edges(self, key: ObjectKey) -> dict[ObjectKey, Edge[ObjectKey]]:
+        """Return the strongest edge to each dependency of an object."""
+        edges: dict[ObjectKey, Edge[ObjectKey]] = {}
+        for edge in (*self._explicit_edges(key), *self._inferred_edges(key)):
             if edge.key in self._objects and edge.key != key:
-                found.setdefault(edge.key, edge)
-        return found
+                edges.setdefault(edge.key, edge)
+        return edges
 
-    def answered(self, key: ObjectKey) -> bool:
-        """Whether it is known who answers each webhook of a configuration."""
-        services = _services_of(self._objects[key])
-        return all(service and any(self._workloads(service)) for service in services)
+    def has_known_backends(self, key: ObjectKey) -> bool:
+        """Return whether every webhook of a configuration is served by a workload of this add-on."""
+        services = _list_webhook_services(self._objects[key])
+        return all(service and any(self._select_workloads(service)) for service in services)
 
-    def _wished(self, key: ObjectKey) -> Iterator[Edge[ObjectKey]]:
-        for blocker in _depends_on(self._objects[key], key):
-            if key.group_kind in PREREQUISITES and blocker.group_kind not in PREREQUISITES:
+    def _explicit_edges(self, key: ObjectKey) -> Iterator[Edge[ObjectKey]]:
+        for dependency in _parse_depends_on(self._objects[key], key):
+            if key.group_kind in PREREQUISITE_KINDS and dependency.group_kind not in PREREQUISITE_KINDS:
                 raise GraphError(
-                    f"annotation {DEPENDS_ON_ANNOTATION} names {blocker}, but namespaces and "
-                    "CustomResourceDefinitions are applied before everything else",
+                    f"annotation {DEPENDS_ON_ANNOTATION} refers to {dependency}, "
+                    "but namespaces and CRDs are applied before all other objects",
                     subject=str(key),
-                    hint="remove it",
+                    hint="remove the reference",
                 )
-            yield Edge(blocker, BY_USER, "ready")
+            yield Edge(dependency, EdgeReason.DEPENDS_ON, "ready")
 
-    def _derived(self, key: ObjectKey) -> Iterator[Edge[ObjectKey]]:
+    def _inferred_edges(self, key: ObjectKey) -> Iterator[Edge[ObjectKey]]:
         manifest = self._objects[key]
         group, version = split_api_version(manifest["apiVersion"])
-        spec = mapping_of(manifest.get("spec"))
+        spec = as_dict(manifest.get("spec"))
         if key.namespace:
-            yield Edge(ObjectKey("", "Namespace", "", key.namespace), "its namespace")
-        if definition := self._definitions.get(key.group_kind):
-            yield Edge(definition, "its kind")
-        pods = pod_spec(manifest)
-        if pods is not None:
-            for group_kind, name in references_of_pod(pods):
+            yield Edge(ObjectKey("", "Namespace", "", key.namespace), "namespace")
+        if crd := self._crds.get(key.group_kind):
+            yield Edge(crd, "CRD")
+        pod_spec = get_pod_spec(manifest)
+        if pod_spec is not None:
+            for group_kind, name in list_pod_references(pod_spec):
                 namespace = "" if group_kind in _CLUSTER_SCOPED else key.namespace
-                yield Edge(ObjectKey(*group_kind, namespace, name), "used by its pods")
+                yield Edge(ObjectKey(*group_kind, namespace, name), "pod spec reference")
         if key.group == RBAC_GROUP:
-            role = mapping_of(manifest.get("roleRef"))
+            role = as_dict(manifest.get("roleRef"))
             kind, namespace = str(role.get("kind")), key.namespace if role.get("kind") == "Role" else ""
-            yield Edge(ObjectKey(key.group, kind, namespace, str(role.get("name"))), "its role")
-        if pods is not None:
-            account = str(pods.get("serviceAccountName") or "default")
+            yield Edge(ObjectKey(key.group, kind, namespace, str(role.get("name"))), "roleRef")
+        if pod_spec is not None:
+            account = str(pod_spec.get("serviceAccountName") or "default")
             for binding in self._bindings.get((key.namespace, account), []):
-                yield Edge(binding, "grants its account rights")
+                yield Edge(binding, "service account permissions")
         if key.group_kind == ("autoscaling", "HorizontalPodAutoscaler"):
-            target = mapping_of(spec.get("scaleTargetRef"))
+            target = as_dict(spec.get("scaleTargetRef"))
             target_group, _version = split_api_version(str(target.get("apiVersion") or ""))
             yield Edge(
-                ObjectKey(target_group, str(target.get("kind")), key.namespace, str(target.get("name"))), "scaled"
+                ObjectKey(target_group, str(target.get("kind")), key.namespace, str(target.get("name"))), "scale target"
             )
         if key.group_kind == _SECRET and manifest.get("type") == "kubernetes.io/service-account-token":
-            # Without its account, a token is deleted by the cluster (observed).
-            account = str(_get(manifest, "metadata", "annotations", _ACCOUNT_OF_TOKEN))
-            yield Edge(ObjectKey(*_ACCOUNT, key.namespace, account), "its account")
+            # The token controller deletes a token Secret whose ServiceAccount does not exist.
+            account = str(_get(manifest, "metadata", "annotations", _TOKEN_ACCOUNT_ANNOTATION))
+            yield Edge(ObjectKey(*_SERVICE_ACCOUNT, key.namespace, account), "service account")
         if key.group_kind == ("", "PersistentVolumeClaim"):
-            yield Edge(ObjectKey(*_STORAGE, "", str(spec.get("storageClassName"))), "its class")
-        if api := self._apis.get((group, version)):
-            yield Edge(api, "serves its kind", "ready")
-        if definition and (service := _service_of(_conversion(self._objects[definition]))):
-            yield from self._answers(service, CONVERTS)
-        if key.group_kind in WEBHOOK_CONFIGURATIONS:
-            for service in filter(None, _services_of(manifest)):
-                yield from self._answers(service, ANSWERS)
+            yield Edge(ObjectKey(*_STORAGE_CLASS, "", str(spec.get("storageClassName"))), "storage class")
+        if api_service := self._api_services.get((group, version)):
+            yield Edge(api_service, "aggregated API", "ready")
+        if crd and (service := _get_webhook_service(_get_conversion_webhook(self._objects[crd]))):
+            yield from self._backend_edges(service, EdgeReason.CONVERSION_WEBHOOK)
+        if key.group_kind in WEBHOOK_CONFIGURATION_KINDS:
+            for service in filter(None, _list_webhook_services(manifest)):
+                yield from self._backend_edges(service, EdgeReason.SERVICE_BACKEND)
         if key.group_kind == API_SERVICE and (service := _service_key(spec.get("service"))):
-            yield from self._answers(service, ANSWERS)
+            yield from self._backend_edges(service, EdgeReason.SERVICE_BACKEND)
 
-    def _answers(self, service: ObjectKey, reason: str) -> Iterator[Edge[ObjectKey]]:
+    def _backend_edges(self, service: ObjectKey, reason: EdgeReason) -> Iterator[Edge[ObjectKey]]:
         yield Edge(service, reason)
-        for workload in self._workloads(service):
+        for workload in self._select_workloads(service):
             yield Edge(workload, reason, "ready")
 
-    def _workloads(self, service: ObjectKey) -> Iterator[ObjectKey]:
-        """The workloads of the add-on whose pods a Service of the add-on selects."""
-        selector = mapping_of(mapping_of(self._objects.get(service, {}).get("spec")).get("selector"))
-        for key, labels in self._answering.get(service.namespace, []):
+    def _select_workloads(self, service: ObjectKey) -> Iterator[ObjectKey]:
+        """Yield the workloads whose pods match the selector of a Service."""
+        selector = as_dict(as_dict(self._objects.get(service, {}).get("spec")).get("selector"))
+        for key, labels in self._backends.get(service.namespace, []):
             if selector and selector.items() <= labels.items():
                 yield key
 
 
-def _without_cycles(edges: Edges) -> dict[ObjectKey, list[str]]:
-    """Give up what the objects say where a ``depends-on`` annotation says the opposite; warnings by object.
+def _break_cycles(edges: Edges) -> dict[ObjectKey, list[str]]:
+    """Drop inferred edges until no cycle remains, and return the warnings for each object.
 
-    :raises GraphError: a cycle of annotations alone.
+    Raises:
+        GraphError: A cycle consists only of `depends-on` annotations.
     """
     warnings: dict[ObjectKey, list[str]] = {}
     while True:
@@ -255,106 +284,72 @@ def _without_cycles(edges: Edges) -> dict[ObjectKey, list[str]]:
             path: list[ObjectKey] = error.args[1]
         else:
             return warnings
-        # Each comes before the next.
-        steps = [(key, edges[key][blocker]) for blocker, key in pairwise(path)]
-        derived = [(key, edge) for key, edge in steps if edge.reason != BY_USER]
-        if not derived:
+        # graphlib lists each dependency before its dependent.
+        steps = [(key, edges[key][dependency]) for dependency, key in pairwise(path)]
+        inferred = [(key, edge) for key, edge in steps if edge.reason is not EdgeReason.DEPENDS_ON]
+        if not inferred:
             graph: Graph[ObjectKey, None] = Graph()
             for key in set(path):
-                graph.add(Node(key, lambda: None, [edge for one, edge in steps if one == key]))
-            graph.order()
-        key, given_up = max(derived, key=lambda step: (list(edges[step[0]]).index(step[1].key), step[0]))
-        wishes = sorted(str(one) for one, edge in steps if edge.reason == BY_USER)
-        why = f"{DEPENDS_ON_ANNOTATION} of {wishes[0]} asks for the opposite" if wishes else "they need each other"
-        warnings.setdefault(key, []).append(f"does not wait for {given_up.key} ({given_up.reason}): {why}")
-        del edges[key][given_up.key]
+                graph.add(Node(key, lambda: None, [edge for dependent, edge in steps if dependent == key]))
+            graph.sort_into_layers()  # Raises the cycle error.
+        key, dropped = max(inferred, key=lambda step: (list(edges[step[0]]).index(step[1].key), step[0]))
+        annotated = sorted(str(dependent) for dependent, edge in steps if edge.reason is EdgeReason.DEPENDS_ON)
+        cause = f"{DEPENDS_ON_ANNOTATION} on {annotated[0]} reverses the order" if annotated else "dependency cycle"
+        warnings.setdefault(key, []).append(f"not waiting for {dropped.key} ({dropped.reason}): {cause}")
+        del edges[key][dropped.key]
 
 
-def _after_webhooks(edges: Edges) -> set[ObjectKey]:
-    """The webhook configurations, and what depends on one of them, directly or through others.
+def _find_webhooks_and_dependents(edges: Edges) -> Collection[ObjectKey]:
+    """Return all webhook configurations and their transitive dependents.
 
-    It is left out for every one of them, not only for that one, so that coming last closes no cycle.
+    No webhook configuration waits for any of these objects, so applying webhooks last cannot create a cycle.
     """
     dependents: dict[ObjectKey, list[ObjectKey]] = {}
-    for key, after in edges.items():
-        for blocker in after:
-            dependents.setdefault(blocker, []).append(key)
-    configurations = [key for key in edges if key.group_kind in WEBHOOK_CONFIGURATIONS]
-    return _reached(configurations, lambda key: dependents.get(key, []))
+    for key, dependencies in edges.items():
+        for dependency in dependencies:
+            dependents.setdefault(dependency, []).append(key)
+    configurations = [key for key in edges if key.group_kind in WEBHOOK_CONFIGURATION_KINDS]
+    return find_reachable(configurations, lambda key: dependents.get(key, []))
 
 
-def _reached(start: list[ObjectKey], following: Callable[[ObjectKey], list[ObjectKey]]) -> set[ObjectKey]:
-    """These objects, and all that follow them, directly or through others."""
-    found: set[ObjectKey] = set()
-    waiting = start.copy()
-    while waiting:
-        key = waiting.pop()
-        if key not in found:
-            found.add(key)
-            waiting += following(key)
-    return found
-
-
-def _depends_on(manifest: Manifest, key: ObjectKey) -> list[ObjectKey]:
+def _parse_depends_on(manifest: Manifest, key: ObjectKey) -> list[ObjectKey]:
     text = (manifest["metadata"].get("annotations") or {}).get(DEPENDS_ON_ANNOTATION, "")
-    blockers = []
+    dependencies = []
     for part in filter(None, map(str.strip, text.split(","))):
-        words = part.split("/")
-        if len(words) != 4 or not words[1] or not words[3]:
+        segments = part.split("/")
+        if len(segments) != 4 or not segments[1] or not segments[3]:
             raise GraphError(
-                f"annotation {DEPENDS_ON_ANNOTATION}: {part!r} is not <group>/<kind>/<namespace>/<name>",
+                f"invalid {DEPENDS_ON_ANNOTATION} entry {part!r}: expected <group>/<kind>/<namespace>/<name>",
                 subject=str(key),
-                hint="the core group and the namespace of cluster-scoped kinds are empty: /Service/web/api",
+                hint="leave the core group and the namespace of a cluster-scoped object empty, as in /Service/web/api",
             )
-        blockers.append(ObjectKey(*words))
-    return blockers
+        dependencies.append(ObjectKey(*segments))
+    return dependencies
 
 
-def references_of_pod(pod: dict[str, Any]) -> Iterator[tuple[GroupKind, str]]:
-    """Kind and name of the objects that pods can't start without, most of them in their own namespace."""
-    found: list[tuple[GroupKind, Any]] = [(_ACCOUNT, pod.get("serviceAccountName"))]
-    found += [(_PRIORITY, pod.get("priorityClassName")), (_RUNTIME, pod.get("runtimeClassName"))]
-    found += [(_SECRET, secret.get("name")) for secret in mappings_of(pod.get("imagePullSecrets"))]
-    for volume in mappings_of(pod.get("volumes")):
-        found.append((_CONFIG_MAP, _get(volume, "configMap", "name")))
-        found.append((_SECRET, _get(volume, "secret", "secretName")))
-        found.append((("", "PersistentVolumeClaim"), _get(volume, "persistentVolumeClaim", "claimName")))
-        for source in mappings_of(_get(volume, "projected", "sources")):
-            found.append((_CONFIG_MAP, _get(source, "configMap", "name")))
-            found.append((_SECRET, _get(source, "secret", "name")))
-    for container in [*mappings_of(pod.get("initContainers")), *mappings_of(pod.get("containers"))]:
-        for source in mappings_of(container.get("envFrom")):
-            found.append((_CONFIG_MAP, _get(source, "configMapRef", "name")))
-            found.append((_SECRET, _get(source, "secretRef", "name")))
-        for variable in mappings_of(container.get("env")):
-            found.append((_CONFIG_MAP, _get(variable, "valueFrom", "configMapKeyRef", "name")))
-            found.append((_SECRET, _get(variable, "valueFrom", "secretKeyRef", "name")))
-    return ((kind, name) for kind, name in found if isinstance(name, str) and name)
-
-
-def _accounts(binding: Manifest, key: ObjectKey) -> Iterator[tuple[str, str]]:
-    """Namespace and name of the ServiceAccounts that a binding gives its role to."""
-    for subject in mappings_of(binding.get("subjects")):
+def _list_bound_accounts(binding: Manifest, key: ObjectKey) -> Iterator[tuple[str, str]]:
+    """Yield the namespace and name of each ServiceAccount subject of a binding."""
+    for subject in as_dict_list(binding.get("subjects")):
         if subject.get("kind") == "ServiceAccount":
             yield str(subject.get("namespace") or key.namespace), str(subject.get("name"))
 
 
-def _services_of(configuration: Manifest) -> list[ObjectKey | None]:
-    """The Service of each webhook; ``None`` where a URL outside answers."""
-    return [_service_of(webhook) for webhook in mappings_of(configuration.get("webhooks"))]
+def _list_webhook_services(configuration: Manifest) -> list[ObjectKey | None]:
+    """Return the Service of each webhook, or `None` for a webhook that uses a URL."""
+    return [_get_webhook_service(webhook) for webhook in as_dict_list(configuration.get("webhooks"))]
 
 
-def _conversion(definition: Manifest) -> dict[str, Any]:
-    conversion = mapping_of(mapping_of(definition.get("spec")).get("conversion"))
-    return mapping_of(conversion.get("webhook")) if conversion.get("strategy") == "Webhook" else {}
+def _get_conversion_webhook(crd: Manifest) -> dict[str, Any]:
+    conversion = as_dict(as_dict(crd.get("spec")).get("conversion"))
+    return as_dict(conversion.get("webhook")) if conversion.get("strategy") == "Webhook" else {}
 
 
-def _service_of(webhook: Mapping[str, Any]) -> ObjectKey | None:
-    return _service_key(mapping_of(webhook.get("clientConfig")).get("service"))
+def _get_webhook_service(webhook: Mapping[str, Any]) -> ObjectKey | None:
+    return _service_key(as_dict(webhook.get("clientConfig")).get("service"))
 
 
 def _service_key(reference: Any) -> ObjectKey | None:
-    service = mapping_of(reference)
+    service = as_dict(reference)
     namespace, name = service.get("namespace"), service.get("name")
     return ObjectKey("", "Service", str(namespace), str(name)) if namespace and name else None
 

@@ -1,8 +1,7 @@
-"""A path to one field of an object, in the form that ``kubectl wait --for=jsonpath=…`` takes.
+"""Evaluate the single-field subset of JSONPath that `kubectl wait --for=jsonpath=...` accepts.
 
-Understood is what leads to a single field: names, ``['…']``, indexes and a filter for an item of a list. What kubectl
-reads besides that may lead to many fields (``*``, ``..``, slices, unions) or makes text (``range``); it refuses these
-when an object comes along, we do before.
+Field names, `['...']`, indexes and list filters are supported. Wildcards, `..`, slices, unions and `range` are
+rejected during parsing, whereas kubectl rejects them only when it evaluates an object.
 """
 
 from __future__ import annotations
@@ -17,17 +16,17 @@ _STEP = re.compile(
     rf"""\.(?P<name>{_NAME})
        | \[(?P<index>-?[0-9]+)\]
        | \[(?:'(?P<single>[^']*)'|"(?P<double>[^"]*)")\]
-       | \[\?\(\s*@(?P<field>(?:\.{_NAME})+)\s*(?P<relation>==|!=)\s*
-         (?:'(?P<quoted>[^']*)'|"(?P<twice>[^"]*)"|(?P<bare>true|false|-?[0-9]+(?:\.[0-9]+)?))\s*\)\]""",
+       | \[\?\(\s*@(?P<field>(?:\.{_NAME})+)\s*(?P<operator>==|!=)\s*
+         (?:'(?P<single_value>[^']*)'|"(?P<double_value>[^"]*)"|(?P<bare>true|false|-?[0-9]+(?:\.[0-9]+)?))\s*\)\]""",
     re.VERBOSE,
 )
 
-UNDERSTOOD = "names, [0], ['a.b/c'] and [?(@.type==\"Ready\")] are understood, and it has to lead to one field"
+SUPPORTED_SYNTAX_HINT = "select a single field using names, [0], ['a.b/c'] or [?(@.type==\"Ready\")]"
 
 
 @dataclass(frozen=True, slots=True)
 class _Filter:
-    """Items of a list whose field is (or is not) a text."""
+    """A filter that selects list items by comparing a field with a string."""
 
     field: tuple[str, ...]
     equal: bool
@@ -39,20 +38,21 @@ _Step = str | int | _Filter
 
 @dataclass(frozen=True, slots=True)
 class JsonPath:
-    """``written`` is for people."""
+    """A parsed JSONPath, with the original `expression` for messages."""
 
-    written: str
+    expression: str
     _steps: tuple[_Step, ...]
 
     @classmethod
     def parse(cls, text: str) -> JsonPath:
-        """As kubectl has it, the braces and the first dot may be missing.
+        """Parse an expression. As in kubectl, the braces and the leading dot are optional.
 
-        :raises ValueError: it is none, or none that leads to one field.
+        Raises:
+            ValueError: The expression is invalid or unsupported.
         """
         path = text.strip()
         if path.startswith("{") != path.endswith("}"):
-            raise ValueError("a brace is missing")
+            raise ValueError("unbalanced braces")
         path = path.removeprefix("{").removesuffix("}").strip().removeprefix("$")
         if path and path[0] not in ".[":
             path = f".{path}"
@@ -61,23 +61,23 @@ class JsonPath:
         while position < len(path):
             match = _STEP.match(path, position)
             if match is None:
-                raise ValueError(f"{path[position:]} is not understood")
-            steps.append(_step(match))
+                raise ValueError(f'unsupported syntax at "{path[position:]}"')
+            steps.append(_parse_step(match))
             position = match.end()
         if not steps:
-            raise ValueError("it is empty")
+            raise ValueError("empty expression")
         return cls(text.strip(), tuple(steps))
 
-    def values(self, manifest: Any) -> list[Any]:
-        """What is there: nothing, one value, or several when a filter lets several items pass."""
-        found = [manifest]
+    def find_values(self, manifest: Any) -> list[Any]:
+        """Return the non-null values at this path. A filter can match more than one."""
+        values = [manifest]
         for step in self._steps:
-            found = [one for value in found for one in _follow(value, step) if one is not None]
-        return found
+            values = [child for value in values for child in _follow(value, step) if child is not None]
+        return values
 
 
-def as_text(value: Any) -> str | None:
-    """A scalar as kubectl compares it with the text that is wanted; ``None`` for mappings and lists."""
+def format_scalar(value: Any) -> str | None:
+    """Format a scalar as kubectl does for comparison. Return `None` for maps and lists."""
     match value:
         case dict() | list():
             return None
@@ -86,19 +86,19 @@ def as_text(value: Any) -> str | None:
     return str(value)
 
 
-def _step(match: re.Match[str]) -> _Step:
+def _parse_step(match: re.Match[str]) -> _Step:
     if match["name"]:
-        return _plain(match["name"])
+        return _unescape(match["name"])
     if match["index"]:
         return int(match["index"])
     if match["field"]:
-        value = next(text for text in (match["quoted"], match["twice"], match["bare"]) if text is not None)
+        value = next(text for text in match.group("single_value", "double_value", "bare") if text is not None)
         names = re.findall(rf"\.({_NAME})", match["field"])
-        return _Filter(tuple(map(_plain, names)), match["relation"] == "==", value)
+        return _Filter(tuple(map(_unescape, names)), match["operator"] == "==", value)
     return match["single"] if match["single"] is not None else str(match["double"])
 
 
-def _plain(name: str) -> str:
+def _unescape(name: str) -> str:
     return re.sub(r"\\(.)", r"\1", name)
 
 
@@ -114,5 +114,5 @@ def _follow(value: Any, step: _Step) -> Iterator[Any]:
                 field = item
                 for name in step.field:
                     field = field.get(name) if isinstance(field, dict) else None
-                if field is not None and (as_text(field) == step.value) == step.equal:
+                if field is not None and (format_scalar(field) == step.value) == step.equal:
                     yield item

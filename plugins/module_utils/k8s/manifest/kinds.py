@@ -1,4 +1,4 @@
-"""Kinds of Kubernetes that are alike in something that several parts of the engine ask for."""
+"""Sets of built-in Kubernetes kinds that share a behavior."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from .objects import GroupKind
 
 API_SERVICE: GroupKind = ("apiregistration.k8s.io", "APIService")
 
-WEBHOOK_CONFIGURATIONS: frozenset[GroupKind] = frozenset(
+WEBHOOK_CONFIGURATION_KINDS: frozenset[GroupKind] = frozenset(
     {
         ("admissionregistration.k8s.io", "MutatingWebhookConfiguration"),
         ("admissionregistration.k8s.io", "ValidatingWebhookConfiguration"),
@@ -18,10 +18,10 @@ RBAC_KINDS: frozenset[GroupKind] = frozenset(
     (RBAC_GROUP, kind) for kind in ("Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding")
 )
 
-NEEDED_BY_PODS: frozenset[GroupKind] = RBAC_KINDS | {("", "ConfigMap"), ("", "Secret"), ("", "ServiceAccount")}
-"""What pods can't start or work without, and what keeps no other pod from starting."""
+POD_DEPENDENCY_KINDS: frozenset[GroupKind] = RBAC_KINDS | {("", "ConfigMap"), ("", "Secret"), ("", "ServiceAccount")}
+"""Kinds that pods need in order to run, and that never block other pods from starting."""
 
-ANSWERS_SERVICES: frozenset[GroupKind] = frozenset(
+SERVICE_BACKEND_KINDS: frozenset[GroupKind] = frozenset(
     {
         ("apps", "Deployment"),
         ("apps", "StatefulSet"),
@@ -31,10 +31,10 @@ ANSWERS_SERVICES: frozenset[GroupKind] = frozenset(
         ("", "Pod"),
     }
 )
-"""Whose pods answer for the Services that select them: pods of a Job may have such labels, but they don't."""
+"""Kinds whose pods can be Service endpoints. The pods of a Job may match the selector, but do not serve requests."""
 
-MAKES_PODS_AT_ONCE: frozenset[GroupKind] = ANSWERS_SERVICES | {("batch", "Job")}
-"""Whose pods tell why it is not ready; a pod is its own."""
+IMMEDIATE_WORKLOAD_KINDS: frozenset[GroupKind] = SERVICE_BACKEND_KINDS | {("batch", "Job")}
+"""Kinds that run pods immediately, so the pod status explains why the workload is not ready."""
 
-RUNS_PODS: frozenset[GroupKind] = MAKES_PODS_AT_ONCE | {("batch", "CronJob")}
-"""Whose pods go with it when it is deleted."""
+WORKLOAD_KINDS: frozenset[GroupKind] = IMMEDIATE_WORKLOAD_KINDS | {("batch", "CronJob")}
+"""Kinds whose deletion also deletes pods."""

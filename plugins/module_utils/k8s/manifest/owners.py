@@ -1,29 +1,29 @@
-"""Who has a live object besides the add-ons of this product: a Helm release, or a controller that made it."""
+"""Find the Helm release or controller that owns a live object."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from .objects import Manifest, mapping_of, mappings_of
+from .objects import Manifest, as_dict, as_dict_list
 
 _RELEASE_NAME = "meta.helm.sh/release-name"
 _RELEASE_NAMESPACE = "meta.helm.sh/release-namespace"
 
 
-def helm_release_of(metadata: dict[str, Any]) -> tuple[str, str] | None:
-    """Namespace and name of the Helm release that an object is part of.
+def get_owning_helm_release(metadata: dict[str, Any]) -> tuple[str, str] | None:
+    """Return the namespace and name of the Helm release that owns an object, or `None`.
 
-    The annotations tell, by which Helm knows what is its own. The label ``app.kubernetes.io/managed-by: Helm`` does
-    not: charts render it, so it stands on whatever was made from one.
+    Helm tracks ownership in annotations. The label `app.kubernetes.io/managed-by: Helm` is not proof, because charts
+    render that label regardless of the tool that applies the objects.
     """
-    annotations = mapping_of(metadata.get("annotations"))
+    annotations = as_dict(metadata.get("annotations"))
     name = annotations.get(_RELEASE_NAME)
     return (annotations.get(_RELEASE_NAMESPACE) or metadata.get("namespace") or "", name) if name else None
 
 
-def controller_of(manifest: Manifest) -> str:
-    """Kind and name of the object whose controller made this one, empty for none: ``Deployment web``."""
-    for owner in mappings_of(manifest["metadata"].get("ownerReferences")):
+def describe_controller(manifest: Manifest) -> str:
+    """Return the kind and name of an object's controller, such as `Deployment web`, or an empty string."""
+    for owner in as_dict_list(manifest["metadata"].get("ownerReferences")):
         if owner.get("controller"):
             return f"{owner.get('kind')} {owner.get('name')}"
     return ""

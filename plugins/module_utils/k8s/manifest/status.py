@@ -1,67 +1,64 @@
-"""Whether a Job has ended, and how: a Job that its time to live removes is told by its last state."""
+"""Read the status of Jobs, Pods and terminating objects."""
 
 from __future__ import annotations
 
 from typing import Literal
 
-from .objects import GroupKind, Manifest, key_of, mapping_of, mappings_of
+from .objects import GroupKind, Manifest, as_dict, as_dict_list, get_object_key
 
 JOB: GroupKind = ("batch", "Job")
 POD: GroupKind = ("", "Pod")
-TIME_TO_LIVE = "ttlSecondsAfterFinished"
+JOB_TTL_FIELD = "ttlSecondsAfterFinished"
+
+_NAMESPACE_DELETION_CONDITIONS = frozenset(
+    {"NamespaceContentRemaining", "NamespaceFinalizersRemaining", "NamespaceDeletionDiscoveryFailure"}
+)
 
 
-def has_completed(manifest: Manifest) -> bool:
-    """Whether this is a Job that did its work."""
-    return _is(manifest, "Complete")
+def is_job_complete(manifest: Manifest) -> bool:
+    """Return whether an object is a Job that succeeded."""
+    return _is_job_with_condition(manifest, "Complete")
 
 
-def has_ended(manifest: Manifest) -> bool:
-    """Whether this is a Job that did its work or failed. Other conditions come before the pods have ended."""
-    return has_completed(manifest) or _is(manifest, "Failed")
+def is_job_finished(manifest: Manifest) -> bool:
+    """Return whether an object is a Job that succeeded or failed. Other conditions are set before its pods exit."""
+    return is_job_complete(manifest) or _is_job_with_condition(manifest, "Failed")
 
 
-def end_of(manifest: Manifest) -> Literal["", "Succeeded", "Failed"]:
-    """How a Job or a Pod has ended; empty before that, and for other kinds."""
-    phase = mapping_of(manifest.get("status")).get("phase") if key_of(manifest).group_kind == POD else ""
-    if phase == "Succeeded" or has_completed(manifest):
+def get_terminal_phase(manifest: Manifest) -> Literal["", "Succeeded", "Failed"]:
+    """Return the outcome of a finished Job or Pod, or an empty string for any other object."""
+    phase = as_dict(manifest.get("status")).get("phase") if get_object_key(manifest).group_kind == POD else ""
+    if phase == "Succeeded" or is_job_complete(manifest):
         return "Succeeded"
-    return "Failed" if phase == "Failed" or has_ended(manifest) else ""
+    return "Failed" if phase == "Failed" or is_job_finished(manifest) else ""
 
 
-def time_to_live(manifest: Manifest) -> int | None:
-    """Seconds after its end at which the cluster deletes a Job; ``None`` when it does not, and for other kinds."""
-    seconds = mapping_of(manifest.get("spec")).get(TIME_TO_LIVE)
-    return seconds if isinstance(seconds, int) and key_of(manifest).group_kind == JOB else None
+def get_job_ttl(manifest: Manifest) -> int | None:
+    """Return the `ttlSecondsAfterFinished` of a Job, or `None` if it is not set or the object is not a Job."""
+    seconds = as_dict(manifest.get("spec")).get(JOB_TTL_FIELD)
+    return seconds if isinstance(seconds, int) and get_object_key(manifest).group_kind == JOB else None
 
 
-def _is(manifest: Manifest, condition: str) -> bool:
-    conditions = mappings_of(mapping_of(manifest.get("status")).get("conditions"))
-    true = any((one.get("type"), one.get("status")) == (condition, "True") for one in conditions)
-    return true and key_of(manifest).group_kind == JOB
-
-
-# What holds an object that is being deleted, in words.
-
-
-_HOLDING = frozenset({"NamespaceContentRemaining", "NamespaceFinalizersRemaining", "NamespaceDeletionDiscoveryFailure"})
-"""Conditions in which a namespace says what of its content does not go."""
-
-
-def what_holds(live: Manifest) -> str:
-    """The finalizers of an object that is being deleted, and what a namespace says of its content."""
+def describe_deletion_blockers(live: Manifest) -> str:
+    """Describe the finalizers and the remaining namespace content that block the deletion of an object."""
     finalizers = list(live["metadata"].get("finalizers") or [])
-    texts = [f"finalizers: {', '.join(finalizers)}"] if finalizers else []
-    conditions = mappings_of(mapping_of(live.get("status")).get("conditions"))
-    texts += [
+    blockers = [f"finalizers: {', '.join(finalizers)}"] if finalizers else []
+    conditions = as_dict_list(as_dict(live.get("status")).get("conditions"))
+    blockers += [
         str(condition.get("message") or condition["type"])
         for condition in conditions
-        if condition.get("type") in _HOLDING and condition.get("status") == "True"
+        if condition.get("type") in _NAMESPACE_DELETION_CONDITIONS and condition.get("status") == "True"
     ]
-    return "; ".join(texts)
+    return "; ".join(blockers)
 
 
-def held_by(live: Manifest) -> str:
-    """The same in brackets, to follow what is said of the object; empty when nothing is known to hold it."""
-    held = what_holds(live)
-    return f" ({held})" if held else ""
+def format_deletion_blockers_suffix(live: Manifest) -> str:
+    """Return the deletion blockers in parentheses, or an empty string if there are none."""
+    blockers = describe_deletion_blockers(live)
+    return f" ({blockers})" if blockers else ""
+
+
+def _is_job_with_condition(manifest: Manifest, condition_type: str) -> bool:
+    conditions = as_dict_list(as_dict(manifest.get("status")).get("conditions"))
+    is_true = any((item.get("type"), item.get("status")) == (condition_type, "True") for item in conditions)
+    return is_true and get_object_key(manifest).group_kind == JOB

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-from .fieldpath import value_at
-from .objects import Manifest, mapping_of, split_api_version
+from .fieldpath import get_field
+from .objects import Manifest, as_dict, split_api_version
 
-CONTAINERS = ("containers", "ephemeralContainers", "initContainers")
+CONTAINER_FIELDS = ("containers", "ephemeralContainers", "initContainers")
 """The fields of a pod spec that list containers."""
 
 
-def pod_path(manifest: Manifest) -> tuple[str, ...] | None:
-    """Where the pod spec is in a workload of the built-in kinds, ``None`` for everything else."""
+def get_pod_spec_path(manifest: Manifest) -> tuple[str, ...] | None:
+    """Return the path to the pod spec of a built-in workload, or `None` for other kinds."""
     group, _version = split_api_version(manifest["apiVersion"])
     match (group, manifest["kind"]):
         case ("", "Pod"):
@@ -28,14 +28,14 @@ def pod_path(manifest: Manifest) -> tuple[str, ...] | None:
     return None
 
 
-def pod_spec(manifest: Manifest) -> dict[str, Any] | None:
-    """The pod spec inside a workload of the built-in kinds, ``None`` for everything else."""
-    path = pod_path(manifest)
-    value = value_at(manifest, path) if path else None
+def get_pod_spec(manifest: Manifest) -> dict[str, Any] | None:
+    """Return the pod spec of a built-in workload, or `None` if there is none."""
+    path = get_pod_spec_path(manifest)
+    value = get_field(manifest, path) if path else None
     return value if isinstance(value, dict) else None
 
 
-def pod_labels(manifest: Manifest) -> dict[str, Any] | None:
-    """The labels of the pods that a workload of the built-in kinds makes, ``None`` for everything else."""
-    path = pod_path(manifest)
-    return None if path is None else mapping_of(value_at(manifest, (*path[:-1], "metadata", "labels")))
+def get_pod_labels(manifest: Manifest) -> dict[str, Any] | None:
+    """Return the pod labels of a built-in workload, or `None` for other kinds."""
+    path = get_pod_spec_path(manifest)
+    return None if path is None else as_dict(get_field(manifest, (*path[:-1], "metadata", "labels")))

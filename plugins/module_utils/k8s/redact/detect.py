@@ -1,7 +1,7 @@
-"""Finds what looks like a secret in Helm values and manifests, before they are written into a repository.
+"""Detect likely secrets in Helm values and manifests before they are written to a repository.
 
-A value is suspected when a Secret holds it, when its key calls it a password or the like, or when its text has a
-private key, a login in a URL or a setting such as ``token=…``. No rule finds them all.
+A value is a likely secret if a Secret contains it, if its key is a credential name, or if the value contains a private
+key, a URL with a password or a setting such as `token=...`. These heuristics can miss secrets.
 """
 
 from __future__ import annotations
@@ -11,76 +11,74 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 from ..manifest.objects import Manifest
-from .matcher import NAMED_SECRET, KnownSecrets, Secret
-from .redactor import Mask, Placeholders
+from .matcher import INLINE_CREDENTIAL_PATTERN, SecretMatcher, SecretValue, is_secret_name
+from .redactor import PlaceholderGenerator, Redactor
 
-Place = tuple[str | int, ...]
+ValuePath = tuple[str | int, ...]
 
-_SECRET_KEY = re.compile(
-    r"(pass|passwords?|passwd|passphrase|pwd|tokens?|secret|credentials?|salt|dsn|webhook[_-]?url"
-    r"|(api|app|auth|secret|access|private|encryption|licen[sc]e|master|signing)[_-]?key)([_.-]?value)?$",
-    re.IGNORECASE,
-)
 _REFERENCE_KEY = re.compile(r"existing|(pull|tls|from)[_-]?secret|bypass", re.IGNORECASE)
-_NO_SECRET = re.compile(r"|true|false|\$\(\w+\)|\$\{\w+\}|\{\{.*")
-_SHORTEST_PART = 8
+# Empty strings, booleans, variable references and templates.
+_NON_SECRET_VALUE = re.compile(r"|true|false|\$\(\w+\)|\$\{\w+\}|\{\{.*")
+_MIN_EMBEDDED_LENGTH = 8
 
 
-class SuspectedSecrets:
-    """:param manifests: the objects of the software, whose Secrets tell what is secret and whose names what is not."""
+class SecretDetector:
+    """Detector that treats the Secret data in the given manifests as secret. Object names are not treated as secret."""
 
     def __init__(self, manifests: Iterable[Manifest]) -> None:
-        known = Mask(Placeholders(b"")).with_secrets_of(manifests).known
-        assert known is not None
-        self._known = known
-        self._contents = [secret.content.decode(errors="replace") for secret in known.secrets if not secret.open]
+        matcher = Redactor(PlaceholderGenerator(b"")).with_secrets_from(manifests).matcher
+        assert matcher is not None
+        self._matcher = matcher
+        self._contents = [secret.content.decode(errors="replace") for secret in matcher.secrets if not secret.is_public]
 
-    def in_values(self, values: dict[str, Any]) -> dict[Place, str]:
-        """The suspected ones by their place; also those that a chart wrote into a longer text of a Secret."""
-        scalars = _scalars(values, (), "")
-        return {place: text for place, key, text in scalars if self._suspected(key, text) or self._within_secret(text)}
+    def find_in_values(self, values: dict[str, Any]) -> dict[ValuePath, str]:
+        """Return likely secrets by path, including values that the chart embedded in the data of a Secret."""
+        scalars = _walk_scalars(values)
+        return {path: text for path, key, text in scalars if self._is_suspect(key, text) or self._is_embedded(text)}
 
-    def in_manifest(self, manifest: Manifest) -> dict[Place, str]:
-        """The same of an object; the schema of a kind only speaks of passwords."""
+    def find_in_manifest(self, manifest: Manifest) -> dict[ValuePath, str]:
+        """Return likely secrets by path. CRDs are skipped because their schemas only describe credential fields."""
         if manifest["kind"] == "CustomResourceDefinition":
             return {}
-        return {place: text for place, key, text in _scalars(manifest, (), "") if self._suspected(key, text)}
+        return {path: text for path, key, text in _walk_scalars(manifest) if self._is_suspect(key, text)}
 
-    def _suspected(self, key: str, text: str) -> bool:
-        if _NO_SECRET.fullmatch(text):
+    def _is_suspect(self, key: str, text: str) -> bool:
+        if _NON_SECRET_VALUE.fullmatch(text):
             return False
-        if _SECRET_KEY.search(key) and not _REFERENCE_KEY.search(key):
-            return not (key.lower().endswith("secret") and text in self._known.names)
-        named = any(not _NO_SECRET.fullmatch(match[1] or match[2]) for match in NAMED_SECRET.finditer(text))
-        return named or "PRIVATE KEY-----" in text or self._known.replaced(text) != text
+        if is_secret_name(key, strict=True) and not _REFERENCE_KEY.search(key):
+            return not (key.lower().endswith("secret") and text in self._matcher.public_names)
+        has_credential = any(
+            not _NON_SECRET_VALUE.fullmatch(match[1] or match[2]) for match in INLINE_CREDENTIAL_PATTERN.finditer(text)
+        )
+        return has_credential or "PRIVATE KEY-----" in text or self._matcher.redact(text) != text
 
-    def _within_secret(self, text: str) -> bool:
-        counts = len(text) >= _SHORTEST_PART and text not in self._known.names
-        return counts and any(text in content for content in self._contents)
-
-
-def stands_in(secret: str, manifests: list[Manifest]) -> bool:
-    """Whether one of the objects has this value, in any of the forms in which programs write it."""
-    known = KnownSecrets([Secret(secret.encode())], (), lambda _content: "")
-    return any(known.replaced(text) != text for _place, _key, text in _scalars(manifests, (), ""))
+    def _is_embedded(self, text: str) -> bool:
+        is_distinctive = len(text) >= _MIN_EMBEDDED_LENGTH and text not in self._matcher.public_names
+        return is_distinctive and any(text in content for content in self._contents)
 
 
-def without_places(value: Any, places: Collection[Place], here: Place = ()) -> Any:
-    """The value without what stands at these places."""
+def is_secret_in_manifests(secret: str, manifests: list[Manifest]) -> bool:
+    """Return True if a manifest contains the secret, either literally or encoded."""
+    matcher = SecretMatcher([SecretValue(secret.encode())], (), lambda _content: "")
+    return any(matcher.redact(text) != text for _path, _key, text in _walk_scalars(manifests))
+
+
+def without_paths(value: Any, paths: Collection[ValuePath], prefix: ValuePath = ()) -> Any:
+    """Return a copy of the value without the fields and list items at the given paths."""
     if not isinstance(value, dict | list):
         return value
     steps = value.items() if isinstance(value, dict) else enumerate(value)
-    kept = {step: without_places(one, places, (*here, step)) for step, one in steps if (*here, step) not in places}
+    kept = {step: without_paths(item, paths, (*prefix, step)) for step, item in steps if (*prefix, step) not in paths}
     return kept if isinstance(value, dict) else list(kept.values())
 
 
-def _scalars(value: Any, place: Place, key: str) -> Iterator[tuple[Place, str, str]]:
-    """Place, name and text of each; a ``value`` goes by the ``name`` beside it, or else by the key above it."""
+def _walk_scalars(value: Any, path: ValuePath = (), key: str = "") -> Iterator[tuple[ValuePath, str, str]]:
+    """Yield the path, key and text of each scalar. The key of a `value` field is its sibling `name` or parent key."""
     if isinstance(value, dict):
-        for name, one in value.items():
-            yield from _scalars(one, (*place, name), str(value.get("name", key)) if name == "value" else name)
+        for name, item in value.items():
+            yield from _walk_scalars(item, (*path, name), str(value.get("name", key)) if name == "value" else name)
     elif isinstance(value, list):
-        for index, one in enumerate(value):
-            yield from _scalars(one, (*place, index), key)
+        for index, item in enumerate(value):
+            yield from _walk_scalars(item, (*path, index), key)
     elif value is not None and not isinstance(value, bool):
-        yield place, key, str(value)
+        yield path, key, str(value)

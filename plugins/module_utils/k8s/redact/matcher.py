@@ -1,18 +1,15 @@
-"""Finds secret values in texts, in the forms in which programs write them, however many values and texts there are.
+"""Find known secret values in strings, either literally or base64-encoded, URL-encoded or JSON-escaped.
 
-A value counts when it is long enough to be one and could not as well be something else:
+Values of 12 or more characters match anywhere. Shorter values match only as whole words: `admin` matches in
+`user=admin;` but not in `administrator`. Long lines, long JSON strings and inline credentials within a value are also
+matched separately.
 
-- at least 4 characters, which are more than punctuation (at least 8 of 4 kinds, if they are only that);
-- no word for true, false or nothing, and no number of up to 5 digits, which is a port more often;
-- no name or namespace of an object of the add-on, since names are public;
-- not kept under a key such as ``username`` or ``host`` (unless another key has the same value).
+These values are too ambiguous to match:
 
-Values of 12 characters and more are found anywhere, shorter ones as whole words, without a letter or digit beside them:
-``admin`` in ``user=admin;``, not in ``administrator``. Parts of a value are looked for on their own: its longer lines
-(a key file with other indentation), the longer texts in JSON, and what it calls a password, token or the like itself
-(a file of settings, a URL); of each of these the first 2,000, which is more than any key or account file has. All are
-found as they are, as base64 (also within a longer base64 text, such as
-``user:password``), as part of a URL, and within quotes.
+- Values shorter than 4 characters, and short or repetitive punctuation.
+- Keywords such as `true` and `none`, and numbers of up to 5 digits, which are usually ports.
+- The names and namespaces of the add-on's objects.
+- Values that are stored only under keys such as `username` or `host`.
 """
 
 from __future__ import annotations
@@ -29,274 +26,294 @@ from itertools import islice
 from typing import Any
 from urllib.parse import quote, quote_plus
 
-from .index import LONG_FORM, LongForms, ShortForms, Span
+from .index import MIN_SUBSTRING_LENGTH, Span, SubstringIndex, WholeWordIndex
 
-SHORTEST = 4
-"""Shorter values are left in texts: replacing every ``a`` would make the text unreadable and tell the value."""
+MIN_SECRET_LENGTH = 4
+"""The minimum length of a redacted value. Replacing every `a` would garble the output and reveal the value."""
 
-_SHORTEST_LINE = 20
-_SHORTEST_NUMBER = 6
-_SHORTEST_PUNCTUATION = 8
-_FEWEST_KINDS = 4
-_LONGEST_ESCAPED = 16_384
-_MOST_PARTS = 2000
-_LONGEST_REST = 700
-# Manifests repeat themselves, and each is looked at before and after.
-_LONGEST_REMEMBERED = 200
-_MOST_REMEMBERED = 50_000
+SECRET_NAME_PATTERN = re.compile(
+    r"pass|pwd|secret|token|key|credential|auth|cookie|private|cert|salt|dsn|webhook", re.IGNORECASE
+)
+"""Words that mark a key, variable or header as possibly secret. The stricter patterns below match subsets."""
 
-_WORDS = frozenset({"true", "false", "null", "none", "nil", "yes", "no", "on", "off", "enabled", "disabled", "default"})
-_OPEN_KEYS = frozenset(
+_CREDENTIAL_WORDS = (
+    r"password|passwd|passphrase|pwd|token|secret|credentials?|(?:api|secret|access|private|encryption)[_-]?key"
+)
+_CREDENTIAL_NAME = re.compile(
+    rf"({_CREDENTIAL_WORDS}|pass|passwords|tokens|salt|dsn|webhook[_-]?url"
+    r"|(app|auth|licen[sc]e|master|signing)[_-]?key)([_.-]?value)?$",
+    re.IGNORECASE,
+)
+# Do not add `auth`: in `authorization:\n  credentials: x`, the inner key would be taken for the value.
+INLINE_CREDENTIAL_PATTERN = re.compile(
+    rf"""://[^\s/:@]*:([^\s/@]+)@|(?:{_CREDENTIAL_WORDS})["']?\s*[:=]\s*["']?([^\s"',;]+)""", re.IGNORECASE
+)
+"""The password in a URL (group 1), or the value of a setting such as `token=...` (group 2)."""
+
+_MIN_LINE_LENGTH = 20
+_MIN_NUMBER_LENGTH = 6
+_MIN_PUNCTUATION_LENGTH = 8
+_MIN_DISTINCT_PUNCTUATION = 4
+_MAX_ESCAPED_LENGTH = 16_384
+_MAX_PARTS = 2000  # More than any key file or service account file contains.
+_MAX_FRAGMENT_LENGTH = 700
+# Short strings repeat across manifests and on both sides of a diff, so their results are cached.
+_MAX_CACHED_LENGTH = 200
+_MAX_CACHE_SIZE = 50_000
+
+_KEYWORDS = frozenset(
+    {"true", "false", "null", "none", "nil", "yes", "no", "on", "off", "enabled", "disabled", "default"}
+)
+_PUBLIC_KEY_SUFFIXES = frozenset(
     {"user", "username", "login", "host", "hostname", "port", "database", "dbname", "namespace", "region", "project"}
     | {"type", "engine", "sslmode"}
 )
-_KEY_WORD = re.compile(r"[A-Z]?[a-z0-9]+|[A-Z0-9]+")
-_WORD = re.compile(r"[^\W_]+")
-_PERCENT = re.compile(r"%[0-9A-F]{2}")
-NAMED_SECRET = re.compile(
-    r"""://[^\s/:@]*:([^\s/@]+)@
-    |(?:password|passwd|passphrase|pwd|token|secret|credentials?|(?:api|secret|access|private|encryption)[_-]?key)
-        ["']?\s*[:=]\s*["']?([^\s"',;]+)""",
-    re.IGNORECASE | re.VERBOSE,
-)
-_QUOTED = re.compile(r"\"((?:[^\"\\]|\\.)*)\"|'([^']*)'")
-_CUT = re.compile(r"([|\"]*)(?:…|\.\.\.)([|\"]*)")
-# `Invalid value: 48213` of validations, `expected string, got &value.valueUnstructured{Value:48213}` of a typed merge.
-_NUMBER = re.compile(
+_WORD_IN_KEY = re.compile(r"[A-Z]?[a-z0-9]+|[A-Z0-9]+")
+_PERCENT_ESCAPE = re.compile(r"%[0-9A-F]{2}")
+# The lookahead tries every quote as an opening one, because an apostrophe or a joined message breaks the pairing.
+_QUOTED = re.compile(r"(?<!\\)(?=\"((?:[^\"\\]|\\.)*)\"|'([^']*)')")
+_ELLIPSIS = re.compile(r"([|\"]*)(?:…|\.\.\.)([|\"]*)")
+# Matches `Invalid value: 48213` (validation) and `got &value.valueUnstructured{Value:48213}` (server-side apply).
+_INVALID_NUMBER = re.compile(
     r"((?:Invalid value: |\bgot )(?:&?[\w.]*\{(?:Value:)?)?)"
     r"(-?[0-9]++(?:\.[0-9]++)?+(?:[eE][-+]?[0-9]++)?+)(?![\w.]*\w)"
 )
 
 
+def is_secret_name(name: str, *, strict: bool = False) -> bool:
+    """Return True if a key, variable or header with this name might hold a secret.
+
+    By default, the match is broad, which is safer for redaction. Use `strict` where a false positive changes the
+    result: the name must then end in a credential word, so `rootPassword` matches but `secretName` and `key` do not.
+    """
+    return bool((_CREDENTIAL_NAME if strict else SECRET_NAME_PATTERN).search(name))
+
+
 @dataclass(frozen=True, slots=True)
-class Secret:
-    """A value, and whether the key that it is kept under says that it is none; binary ones are found as base64 only."""
+class SecretValue:
+    """A value to redact.
 
-    content: bytes
-    open: bool = False
-
-    @classmethod
-    def of(cls, content: bytes, key: str) -> Secret:
-        words = _KEY_WORD.findall(key)
-        return cls(content, bool(words) and words[-1].lower() in _OPEN_KEYS)
-
-
-class KnownSecrets:
-    """:param names: what is no secret, although a value equals it.
-    :param stand_in: what to put in the place of a value.
+    Binary content is matched only as base64. A value with `is_public` set is redacted only in API server messages.
     """
 
-    def __init__(self, secrets: Iterable[Secret], names: Iterable[str], stand_in: Callable[[bytes], str]) -> None:
+    content: bytes
+    is_public: bool = False
+
+    @classmethod
+    def from_entry(cls, content: bytes, key: str) -> SecretValue:
+        """Create a value that is public if its key ends in a word such as `user` or `host`."""
+        words = _WORD_IN_KEY.findall(key)
+        return cls(content, bool(words) and words[-1].lower() in _PUBLIC_KEY_SUFFIXES)
+
+
+class SecretMatcher:
+    """Matcher that replaces known secrets with placeholders, except secrets that equal one of `public_names`."""
+
+    def __init__(
+        self, secrets: Iterable[SecretValue], public_names: Iterable[str], get_placeholder: Callable[[bytes], str]
+    ) -> None:
         self.secrets = frozenset(secrets)
-        self.names = frozenset(names)
-        self._stand_in = stand_in
-        self._forms: dict[str, str] = {}
-        self._quoted: dict[str, str] = {}
-        self._long = LongForms()
-        self._short = ShortForms()
-        self._short_in_messages = ShortForms()
-        self._remembered: dict[str, str] = {}
+        self.public_names = frozenset(public_names)
+        self._get_placeholder = get_placeholder
+        self._placeholders: dict[str, str] = {}
+        self._quoted_placeholders: dict[str, str] = {}
+        self._substrings = SubstringIndex()
+        self._words = WholeWordIndex()
+        self._message_words = WholeWordIndex()
+        self._cache: dict[str, str] = {}
         ordered = sorted(self.secrets, key=lambda secret: secret.content)
         for secret in ordered:
-            self._note_quoted(secret.content)
-        parts = sorted({part for secret in ordered if not secret.open for part in _parts(secret.content)})
-        parts = [part for part in parts if _counts(part, self.names)]
-        # A value as it is comes before what is another one's base64.
+            self._add_message_needles(secret.content)
+        parts = sorted({part for secret in ordered if not secret.is_public for part in _split_parts(secret.content)})
+        parts = [part for part in parts if _is_distinctive(part, self.public_names)]
+        # Add literal values first, so that a literal takes precedence over an identical encoding of another value.
         for part in parts:
-            if (text := _text(part)) is not None:
-                self._note(text, stand_in(part))
+            if (text := _decode_utf8(part)) is not None:
+                self._add_needle(text, get_placeholder(part))
         for part in parts:
-            for form in _forms(part):
-                self._note(form, stand_in(part))
+            for encoding in _list_encodings(part):
+                self._add_needle(encoding, get_placeholder(part))
 
-    def extended(self, secrets: Collection[Secret], names: Collection[str]) -> KnownSecrets:
-        """These and more; itself when they are known."""
-        if self.secrets.issuperset(secrets) and self.names.issuperset(names):
+    def with_secrets(self, secrets: Collection[SecretValue], public_names: Collection[str]) -> SecretMatcher:
+        """Return a matcher with these secrets and public names added, or this matcher if nothing is new."""
+        if self.secrets.issuperset(secrets) and self.public_names.issuperset(public_names):
             return self
-        return KnownSecrets(self.secrets.union(secrets), self.names.union(names), self._stand_in)
+        return SecretMatcher(self.secrets.union(secrets), self.public_names.union(public_names), self._get_placeholder)
 
-    def replaced(self, text: str) -> str:
-        """The text with what stands in for the values that are in it."""
-        if len(text) > _LONGEST_REMEMBERED:
-            return _replaced(text, self._spans(text))
-        if text not in self._remembered:
-            if len(self._remembered) > _MOST_REMEMBERED:
-                self._remembered.clear()
-            self._remembered[text] = _replaced(text, self._spans(text))
-        return self._remembered[text]
+    def redact(self, text: str) -> str:
+        """Replace the known secrets in a string with their placeholders."""
+        if len(text) > _MAX_CACHED_LENGTH:
+            return _replace_spans(text, self._find_spans(text))
+        if text not in self._cache:
+            if len(self._cache) > _MAX_CACHE_SIZE:
+                self._cache.clear()
+            self._cache[text] = _replace_spans(text, self._find_spans(text))
+        return self._cache[text]
 
-    def replaced_key(self, key: str) -> str:
-        """The same for a key of a mapping: a short value there is the name of a field more often."""
-        return _replaced(key, list(self._long.spans(key)))
+    def redact_key(self, key: str) -> str:
+        """Redact long secrets in a map key. A short match in a key is usually an ordinary field name."""
+        return _replace_spans(key, list(self._substrings.find_spans(key)))
 
-    def replaced_number(self, number: float) -> float | str:
+    def redact_number(self, number: float) -> float | str:
+        """Return a placeholder if the number equals a secret, or else the number."""
         text = json.dumps(number)
-        return self._forms.get(text, number) if len(text) >= _SHORTEST_NUMBER else number
+        return self._placeholders.get(text, number) if len(text) >= _MIN_NUMBER_LENGTH else number
 
-    def replaced_in_message(self, text: str) -> str:
-        """The same for a message of the server, which quotes values, whole (then of any length) or cut.
+    def redact_message(self, text: str) -> str:
+        """Redact an API server message, including quoted values of any length, truncated values and short base64."""
+        text = _INVALID_NUMBER.sub(lambda match: match[1] + self._quoted_placeholders.get(match[2], match[2]), text)
+        finders = (
+            self._find_quoted_spans,
+            self._find_spans,
+            self._message_words.find_spans,
+            self._find_truncated_spans,
+        )
+        return _replace_spans(text, [span for find in finders for span in find(text)])
 
-        Found are also numbers of any length where a message names the value that is wrong, and values of any length as
-        base64 of at least ``SHORTEST`` characters.
-        """
-        text = _NUMBER.sub(lambda match: f"{match[1]}{self._quoted.get(match[2], match[2])}", text)
-        text = _QUOTED.sub(self._requoted, text)
-        spans = [*self._spans(text), *self._short_in_messages.spans(text), *self._cut_spans(text)]
-        return _replaced(text, spans)
+    def _find_quoted_spans(self, text: str) -> Iterator[Span]:
+        for match in _QUOTED.finditer(text):
+            group = 1 if match[1] is not None else 2
+            if placeholder := self._quoted_placeholders.get(match[group]):
+                yield match.start(group), match.end(group), placeholder
 
-    def _requoted(self, match: re.Match[str]) -> str:
-        inner = match[1] if match[1] is not None else match[2]
-        found = self._quoted.get(inner)
-        return match[0] if found is None else f"{match[0][0]}{found}{match[0][0]}"
-
-    def _note_quoted(self, content: bytes) -> None:
-        text = _text(content)
-        stand_in = self._stand_in(content)
-        if text is not None and text not in self.names:
-            for form in (text, json.dumps(text)[1:-1], json.dumps(text, ensure_ascii=False)[1:-1]):
-                if form:
-                    self._quoted.setdefault(form, stand_in)
+    def _add_message_needles(self, content: bytes) -> None:
+        text = _decode_utf8(content)
+        placeholder = self._get_placeholder(content)
+        if text and text not in self.public_names:
+            for needle in (text, json.dumps(text)[1:-1], json.dumps(text, ensure_ascii=False)[1:-1]):
+                self._quoted_placeholders.setdefault(needle, placeholder)
         encoded = base64.b64encode(content).decode()
         if content:
-            self._quoted.setdefault(encoded, stand_in)
-        if text not in self.names:
-            for form in (encoded, encoded.rstrip("=")):
-                if SHORTEST <= len(form) < LONG_FORM:
-                    self._short_in_messages.note(form, stand_in)
+            self._quoted_placeholders.setdefault(encoded, placeholder)
+        if text not in self.public_names:
+            for needle in (encoded, encoded.rstrip("=")):
+                if MIN_SECRET_LENGTH <= len(needle) < MIN_SUBSTRING_LENGTH:
+                    self._message_words.add(needle, placeholder)
 
-    def _note(self, form: str, stand_in: str) -> None:
-        if len(form) >= SHORTEST and form not in self._forms:
-            self._forms[form] = stand_in
-            (self._long if len(form) >= LONG_FORM else self._short).note(form, stand_in)
+    def _add_needle(self, needle: str, placeholder: str) -> None:
+        if len(needle) >= MIN_SECRET_LENGTH and needle not in self._placeholders:
+            self._placeholders[needle] = placeholder
+            (self._substrings if len(needle) >= MIN_SUBSTRING_LENGTH else self._words).add(needle, placeholder)
 
-    def _spans(self, text: str) -> list[Span]:
-        return [*self._long.spans(text), *self._short.spans(text)]
-
-    @cached_property
-    def _beginnings(self) -> tuple[list[str], dict[str, str]]:
-        """What values begin with, as much as is looked for where a text was cut: sorted, and with the stand-ins."""
-        found = {form[:_LONGEST_REST]: stand_in for form, stand_in in self._forms.items()}
-        return sorted(found), found
+    def _find_spans(self, text: str) -> list[Span]:
+        return [*self._substrings.find_spans(text), *self._words.find_spans(text)]
 
     @cached_property
-    def _ends(self) -> tuple[list[str], dict[str, str]]:
-        """The same of what they end with, reversed."""
-        found = {form[: -_LONGEST_REST - 1 : -1]: stand_in for form, stand_in in self._forms.items()}
-        return sorted(found), found
+    def _prefixes(self) -> list[tuple[str, str]]:
+        return sorted({needle[:_MAX_FRAGMENT_LENGTH]: value for needle, value in self._placeholders.items()}.items())
 
-    def _cut_spans(self, text: str) -> list[Span]:
-        """What is left of values where a text was cut."""
-        spans = []
-        for cut in _CUT.finditer(text):
-            before = text[max(0, cut.start() - _LONGEST_REST) : cut.start()]
-            if found := _rest(before, *self._beginnings):
-                length, stand_in = found
-                spans.append((cut.start() - length, cut.start(), stand_in))
-            after = text[cut.end() : cut.end() + _LONGEST_REST]
-            if found := _rest(after[::-1], *self._ends):
-                length, stand_in = found
-                spans.append((cut.end(), cut.end() + length, stand_in))
-        return spans
+    @cached_property
+    def _reversed_suffixes(self) -> list[tuple[str, str]]:
+        stop = -_MAX_FRAGMENT_LENGTH - 1
+        return sorted({needle[:stop:-1]: value for needle, value in self._placeholders.items()}.items())
+
+    def _find_truncated_spans(self, text: str) -> Iterator[Span]:
+        """Yield the fragments of secrets that remain on either side of an ellipsis."""
+        for ellipsis in _ELLIPSIS.finditer(text):
+            start, end = ellipsis.span()
+            if fragment := _match_fragment(text[max(0, start - _MAX_FRAGMENT_LENGTH) : start], self._prefixes):
+                yield start - fragment[0], start, fragment[1]
+            if fragment := _match_fragment(text[end : end + _MAX_FRAGMENT_LENGTH][::-1], self._reversed_suffixes):
+                yield end, end + fragment[0], fragment[1]
 
 
-def _rest(text: str, forms: list[str], stand_ins: dict[str, str]) -> tuple[int, str] | None:
-    """The longest end of the text with which one of the forms (sorted) begins: its length, and what stands in."""
-    for length in range(len(text), SHORTEST - 1, -1):
-        end = text[-length:]
-        at = bisect_left(forms, end)
-        if at < len(forms) and forms[at].startswith(end):
-            return length, stand_ins[forms[at]]
+def _match_fragment(text: str, needles: list[tuple[str, str]]) -> tuple[int, str] | None:
+    """Return the length and placeholder of the longest suffix of the text that starts one of the sorted needles."""
+    for length in range(len(text), MIN_SECRET_LENGTH - 1, -1):
+        suffix = text[-length:]
+        index = bisect_left(needles, (suffix, ""))
+        if index < len(needles) and needles[index][0].startswith(suffix):
+            return length, needles[index][1]
     return None
 
 
-def _replaced(text: str, spans: list[Span]) -> str:
-    """Of values that overlap each leaves its stand-in, and nothing of any of them stays."""
+def _replace_spans(text: str, spans: list[Span]) -> str:
+    """Replace each span with its placeholder. Overlapping spans are removed completely."""
     if not spans:
         return text
-    parts, at = [], 0
-    for start, end, stand_in in sorted(spans, key=lambda span: (span[0], -span[1])):
-        if end > at:
-            parts += [text[at:start], stand_in] if start >= at else [stand_in]
-            at = end
-    return "".join((*parts, text[at:]))
+    parts, position = [], 0
+    for start, end, placeholder in sorted(spans, key=lambda span: (span[0], -span[1])):
+        if end > position:
+            parts += [text[position:start], placeholder]
+            position = end
+    return "".join((*parts, text[position:]))
 
 
-def _text(content: bytes) -> str | None:
+def _decode_utf8(content: bytes) -> str | None:
     try:
         return content.decode()
     except UnicodeDecodeError:
         return None
 
 
-def _counts(content: bytes, names: frozenset[str]) -> bool:
-    text = _text(content)
+def _is_distinctive(content: bytes, public_names: frozenset[str]) -> bool:
+    text = _decode_utf8(content)
     if text is None:
-        return len(content) >= SHORTEST
-    if len(text) < SHORTEST or text.lower() in _WORDS or text in names:
+        return len(content) >= MIN_SECRET_LENGTH
+    if len(text) < MIN_SECRET_LENGTH or text.lower() in _KEYWORDS or text in public_names:
         return False
     if text.lstrip("+-").isdecimal():
-        return len(text.lstrip("+-")) >= _SHORTEST_NUMBER
-    if _WORD.search(text):
+        return len(text.lstrip("+-")) >= _MIN_NUMBER_LENGTH
+    if any(map(str.isalnum, text)):
         return True
-    return len(text) >= _SHORTEST_PUNCTUATION and len(set(text)) >= _FEWEST_KINDS
+    return len(text) >= _MIN_PUNCTUATION_LENGTH and len(set(text)) >= _MIN_DISTINCT_PUNCTUATION
 
 
-def _parts(content: bytes) -> Iterator[bytes]:
-    """A value, and what of it may stand elsewhere on its own, ``_MOST_PARTS`` of each sort."""
+def _split_parts(content: bytes) -> Iterator[bytes]:
+    """Yield the value, then up to `_MAX_PARTS` each of its long lines, long JSON strings and inline credentials."""
     yield content
-    text = _text(content)
+    text = _decode_utf8(content)
     if text is None:
         return
     yield text.strip().encode()
     lines = text.splitlines()
     if len(lines) > 1:
-        yield from islice(_long_lines(lines), _MOST_PARTS)
+        yield from islice(_find_long_lines(lines), _MAX_PARTS)
     if text.lstrip()[:1] in ("{", "["):
         with contextlib.suppress(ValueError, RecursionError):
-            yield from islice(_long_texts_in(json.loads(text), ""), _MOST_PARTS)
-    for match in islice(NAMED_SECRET.finditer(text), _MOST_PARTS):
+            yield from islice(_find_long_strings(json.loads(text), ""), _MAX_PARTS)
+    for match in islice(INLINE_CREDENTIAL_PATTERN.finditer(text), _MAX_PARTS):
         yield (match[1] or match[2]).encode()
 
 
-def _long_lines(lines: list[str]) -> Iterator[bytes]:
+def _find_long_lines(lines: list[str]) -> Iterator[bytes]:
     for line in map(str.strip, lines):
-        # The frame of a PEM file is in every one.
-        if len(line) >= _SHORTEST_LINE and not line.startswith("-----"):
+        # PEM headers and footers are not secret.
+        if len(line) >= _MIN_LINE_LENGTH and not line.startswith("-----"):
             yield line.encode()
 
 
-def _long_texts_in(value: Any, key: str) -> Iterator[bytes]:
+def _find_long_strings(value: Any, key: str) -> Iterator[bytes]:
     if isinstance(value, dict):
         for name, item in value.items():
-            yield from _long_texts_in(item, name)
+            yield from _find_long_strings(item, name)
     elif isinstance(value, list):
         for item in value:
-            yield from _long_texts_in(item, key)
-    elif isinstance(value, str) and len(value) >= LONG_FORM:
-        secret = Secret.of(value.encode("utf-8", "replace"), key)
-        if not secret.open:
+            yield from _find_long_strings(item, key)
+    elif isinstance(value, str) and len(value) >= MIN_SUBSTRING_LENGTH:
+        secret = SecretValue.from_entry(value.encode("utf-8", "replace"), key)
+        if not secret.is_public:
             yield secret.content
 
 
-def _forms(content: bytes) -> Iterator[str]:
-    """How programs write a value, other than as it is."""
-    text = _text(content)
-    if text is not None and len(text) <= _LONGEST_ESCAPED:
-        in_json = json.dumps(text, ensure_ascii=False)[1:-1]
-        yield in_json
+def _list_encodings(content: bytes) -> Iterator[str]:
+    text = _decode_utf8(content)
+    if text is not None and len(text) <= _MAX_ESCAPED_LENGTH:
+        json_escaped = json.dumps(text, ensure_ascii=False)[1:-1]
+        yield json_escaped
         yield json.dumps(text)[1:-1]
-        # Go's writer of JSON.
-        yield in_json.replace("<", "\\u003c").replace(">", "\\u003e").replace("&", "\\u0026")
-        for in_url in (quote(text, ""), quote(text), quote_plus(text), quote(text, "$&+,;=")):
-            yield in_url
-            yield _PERCENT.sub(lambda match: match[0].lower(), in_url)
+        # Go's JSON encoder also escapes HTML characters.
+        yield json_escaped.replace("<", "\\u003c").replace(">", "\\u003e").replace("&", "\\u0026")
+        for url_encoded in (quote(text, ""), quote(text), quote_plus(text), quote(text, "$&+,;=")):
+            yield url_encoded
+            yield _PERCENT_ESCAPE.sub(lambda match: match[0].lower(), url_encoded)
     for encode in (base64.b64encode, base64.urlsafe_b64encode):
         encoded = encode(content).decode()
         yield encoded
         yield encoded.rstrip("=")
-        # Within a longer text it may start at any of three places; what its neighbours have a part in is left out.
-        for before in range(3):
-            shifted = encode(bytes(before) + content + b"\0\0").decode()
-            form = shifted[-(-before * 8 // 6) : (before + len(content)) * 8 // 6]
-            if len(form) >= LONG_FORM:
-                yield form
+        # A value has three possible alignments in longer base64 data. Drop characters that depend on adjacent bytes.
+        for offset in range(3):
+            shifted = encode(bytes(offset) + content + b"\0\0").decode()
+            inner = shifted[-(-offset * 8 // 6) : (offset + len(content)) * 8 // 6]
+            if len(inner) >= MIN_SUBSTRING_LENGTH:
+                yield inner

@@ -1,11 +1,8 @@
-"""Hides secret values in whatever people get to see, and keeps visible whether two of them are equal.
+"""Replace secret values in objects and messages with placeholders that show whether two values are equal.
 
-A placeholder is a keyed hash of the content: it says nothing about content or length, not even to somebody who guesses
-(a plain hash of a short password can be tried out), but the same value gives the same placeholder before and after.
-
-So one thing can be found out: who can write to the repository and read the preview can put a guess into an object of
-the same add-on, and sees from the placeholders whether it equals a secret there. That takes one preview per guess, or
-one with many guesses: a short secret is not safe from them.
+A placeholder is a keyed hash, so it reveals neither content nor length and cannot be brute-forced offline. However, a
+user who can commit to the repository and read the preview can add guesses to an object of the same add-on and compare
+the placeholders. Short secrets are not safe from such a user.
 """
 
 from __future__ import annotations
@@ -20,14 +17,14 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ...common.names import LAST_APPLIED_ANNOTATION
-from ..manifest.fieldpath import FieldRule, Path, paths_for
-from ..manifest.objects import Manifest, ObjectKey, mapping_of, split_api_version
-from .matcher import KnownSecrets, Secret
+from ..manifest.fieldpath import FieldPath, FieldRule, get_rule_paths
+from ..manifest.objects import Manifest, ObjectKey, as_dict, split_api_version
+from .matcher import SecretMatcher, SecretValue
 
-_DATA = ("data", "stringData")
+_DATA_FIELDS = ("data", "stringData")
 
-# Annotations in which other tools keep a copy of the object (kapp, Rancher, Banzai's operators, kpt, Argo CD).
-_COPIES = frozenset(
+# Annotations in which other tools store a copy of the object.
+_COPY_ANNOTATIONS = frozenset(
     {
         "kapp.k14s.io/original",
         "kapp.k14s.io/original-diff",
@@ -37,175 +34,171 @@ _COPIES = frozenset(
         "kots.io/last-applied",
     }
 )
-_BEGINNINGS_OF_COPIES = ("{", "[", "H4sI")
-"""JSON, and gzip in base64."""
+_COPY_PREFIXES = ("{", "[", "H4sI")  # JSON, and base64-encoded gzip.
 
 
-class Placeholders:
-    """Stand-ins for secret values, equal for equal values under one key, in every process.
-
-    :param key: the cluster's ``addon-key``, or a random key of the run.
-    """
+class PlaceholderGenerator:
+    """Generator of deterministic placeholders, keyed with the cluster's `addon-key` or with a random key per run."""
 
     def __init__(self, key: bytes) -> None:
         self._key = key
 
-    def of(self, value: str | bytes) -> str:
-        """Such as ``<secret 3f9a1c07>``."""
+    def generate(self, value: str | bytes) -> str:
+        """Return the placeholder for a value, such as `<secret 3f9a1c07>`."""
         content = value.encode("utf-8", "surrogatepass") if isinstance(value, str) else value
         return f"<secret {hmac.new(self._key, content, hashlib.sha256).hexdigest()[:8]}>"
 
 
 @dataclass(frozen=True, slots=True)
-class Mask:
-    """What hides the secrets of one add-on in whatever is shown of its objects.
+class Redactor:
+    """Redactor for the objects and messages of one add-on.
 
-    :param rules: fields that the definition names to be hidden, besides the values of Secrets.
-    :param known: values that are hidden wherever else they stand; made by ``with_secrets_of``.
+    Attributes:
+        rules: Fields that the add-on definition marks as secret, in addition to Secret data.
+        matcher: Known secret values, which are redacted wherever they appear. Set by `with_secrets_from`.
     """
 
-    placeholders: Placeholders
+    placeholders: PlaceholderGenerator
     rules: Sequence[FieldRule] = ()
-    known: KnownSecrets | None = None
+    matcher: SecretMatcher | None = None
 
-    def with_secrets_of(self, manifests: Iterable[Manifest]) -> Mask:
-        """The same mask, which also knows the secret values in these objects, and that their names are none."""
-        secrets: set[Secret] = set()
+    def with_secrets_from(self, manifests: Iterable[Manifest]) -> Redactor:
+        """Return a redactor that also redacts the secret values in these objects.
+
+        Object names and namespaces are not treated as secret.
+        """
+        secrets: set[SecretValue] = set()
         names: set[str] = set()
         for manifest in manifests:
-            secrets |= self.secrets_of(manifest)
-            key = _key(manifest)
+            secrets |= self.extract_secrets(manifest)
+            key = _get_lenient_key(manifest)
             names |= {key.name, key.namespace}
-        return replace(self, known=self._knowing(secrets, names))
+        return replace(self, matcher=self._extend_matcher(secrets, names))
 
-    def secrets_of(self, manifest: Manifest) -> set[Secret]:
-        """The values of a Secret, also one within another object, and of the fields that the rules name."""
-        return set(_secrets_in(manifest, self._paths(manifest)))
+    def extract_secrets(self, manifest: Manifest) -> set[SecretValue]:
+        """Return the data of Secrets, including embedded Secrets, and the values of fields that the rules select."""
+        return set(_find_secrets(manifest, self._get_secret_paths(manifest)))
 
-    def object(self, manifest: Manifest) -> Manifest:
-        """The object, or the list of objects, without secret values; the original stays as it is.
+    def redact_object(self, manifest: Manifest) -> Manifest:
+        """Return a redacted copy of an object or a list of objects.
 
-        - Every value in ``data`` and ``stringData`` of a Secret, and every scalar in a field that a rule names, becomes
-          a placeholder of its content; one under ``stringData`` equals its base64 form under ``data``.
-        - In all other texts, and in the keys of mappings, the known values and the object's own are replaced.
-        - The annotation of client-side ``kubectl apply``, a full copy of the object, is dropped from objects of every
-          kind; of a Secret, copies that other tools made are hidden as well.
+        - Secret data and fields that the rules select become placeholders. A value has the same placeholder in
+          `stringData` as its base64 form has in `data`.
+        - Known secrets and the object's own secrets are replaced in all other strings and in map keys.
+        - The kubectl last-applied annotation is dropped. On Secrets, copies stored by other tools are redacted too.
         """
-        known = self._knowing(self.secrets_of(manifest), ())
-        masked: Manifest = _Masking(self, known).value(manifest, self._paths(manifest))
-        # They are no secret, and who reads them has to be able to tell what it is.
-        masked |= {key: manifest[key] for key in ("apiVersion", "kind") if key in manifest}
-        return masked
+        walker = _ObjectRedactor(self.placeholders, self._extend_matcher(self.extract_secrets(manifest), ()))
+        redacted: Manifest = walker.redact(manifest, self._get_secret_paths(manifest))
+        # The reader needs these fields to identify the object, even if a secret has the same value.
+        return redacted | {key: manifest[key] for key in ("apiVersion", "kind") if key in manifest}
 
-    def text(self, text: str) -> str:
-        """A text such as an API error, in which the server may quote values, with the known ones replaced."""
-        return self.known.replaced_in_message(text) if self.known else text
+    def redact_text(self, text: str) -> str:
+        """Replace known secrets in a message, such as an API error that contains a value."""
+        return self.matcher.redact_message(text) if self.matcher else text
 
-    def _knowing(self, secrets: Collection[Secret], names: Collection[str]) -> KnownSecrets:
-        known = self.known or KnownSecrets((), (), self.placeholders.of)
-        return known.extended(secrets, names)
+    def _extend_matcher(self, secrets: Collection[SecretValue], names: Collection[str]) -> SecretMatcher:
+        matcher = self.matcher or SecretMatcher((), (), self.placeholders.generate)
+        return matcher.with_secrets(secrets, names)
 
-    def _paths(self, manifest: Manifest) -> list[Path]:
-        """What the rules name in an object, and in the items of a list."""
-        paths = paths_for(self.rules, _key(manifest)) if self.rules else []
+    def _get_secret_paths(self, manifest: Manifest) -> list[FieldPath]:
+        """Return the paths that the rules select in an object, or in the items of a list."""
+        paths = get_rule_paths(self.rules, _get_lenient_key(manifest)) if self.rules else []
         items = manifest.get("items")
         if self.rules and isinstance(items, list):
             for index, item in enumerate(items):
                 if isinstance(item, dict):
-                    paths += [("items", str(index), *path) for path in self._paths(item)]
+                    paths += [("items", str(index), *path) for path in self._get_secret_paths(item)]
         return paths
 
 
 @dataclass(frozen=True, slots=True)
-class _Masking:
-    mask: Mask
-    known: KnownSecrets
+class _ObjectRedactor:
+    placeholders: PlaceholderGenerator
+    matcher: SecretMatcher
 
-    def value(self, value: Any, hidden: list[Path]) -> Any:
-        """:param hidden: paths from here to what is hidden."""
-        if hidden and () in hidden:
-            return self._hidden(value)
+    def redact(self, value: Any, secret_paths: list[FieldPath]) -> Any:
+        """Return a redacted copy of the value. `secret_paths` are relative to the value."""
+        if () in secret_paths:
+            return self._redact_all(value)
         if isinstance(value, str):
-            return self.known.replaced(value)
+            return self.matcher.redact(value)
         if isinstance(value, dict):
-            return self._mapping(value, hidden)
+            return self._redact_map(value, secret_paths, _is_secret(value))
         if isinstance(value, list):
-            return [self.value(item, _below(hidden, str(index))) for index, item in enumerate(value)]
+            return [self.redact(item, _descend(secret_paths, str(index))) for index, item in enumerate(value)]
         if value is None or isinstance(value, bool):
             return value
-        return self.known.replaced_number(value)
+        return self.matcher.redact_number(value)
 
-    def _mapping(self, mapping: dict[str, Any], hidden: list[Path], of_secrets: bool = False) -> dict[str, Any]:
-        """:param of_secrets: it is one of a list of Secrets, whose items do not say what they are."""
-        masked: dict[str, Any] = {}
-        is_secret = of_secrets or _is_secret(mapping)
-        for key, item in mapping.items():
-            below = _below(hidden, key)
-            if is_secret and key in _DATA:
-                masked[key] = self._data(item, key)
-            elif mapping.get("kind") == "SecretList" and key == "items" and isinstance(item, list):
-                masked[key] = [self._mapping(one, [], True) if isinstance(one, dict) else one for one in item]
-            elif key == "annotations" and isinstance(item, dict) and LAST_APPLIED_ANNOTATION in item:
-                if rest := {name: text for name, text in item.items() if name != LAST_APPLIED_ANNOTATION}:
-                    masked[key] = self.value(rest, below)
+    def _redact_map(self, fields: dict[str, Any], secret_paths: list[FieldPath], is_secret: bool) -> dict[str, Any]:
+        redacted: dict[str, Any] = {}
+        for key, value in fields.items():
+            child_paths = _descend(secret_paths, key)
+            if is_secret and key in _DATA_FIELDS:
+                redacted[key] = self._redact_data(value, key)
+            elif fields.get("kind") == "SecretList" and key == "items" and isinstance(value, list):
+                # The items of a list response have no `kind`.
+                redacted[key] = [self._redact_map(item, [], True) if isinstance(item, dict) else item for item in value]
+            elif key == "annotations" and isinstance(value, dict) and LAST_APPLIED_ANNOTATION in value:
+                if annotations := {name: text for name, text in value.items() if name != LAST_APPLIED_ANNOTATION}:
+                    redacted[key] = self.redact(annotations, child_paths)
             else:
-                copies = _copies(item) if is_secret and key == "metadata" else []
-                masked[self.known.replaced_key(key)] = self.value(item, [*below, *copies])
-        return masked
+                copies = _find_copy_annotations(value) if is_secret and key == "metadata" else []
+                redacted[self.matcher.redact_key(key)] = self.redact(value, [*child_paths, *copies])
+        return redacted
 
-    def _data(self, values: Any, field: str) -> Any:
-        of = self.mask.placeholders.of
-        if isinstance(values, dict):
-            return {self.known.replaced_key(key): of(_content(value, field)) for key, value in values.items()}
-        return values if values is None else of(_content(values, field))
+    def _redact_data(self, data: Any, field: str) -> Any:
+        generate = self.placeholders.generate
+        if isinstance(data, dict):
+            return {self.matcher.redact_key(key): generate(_to_bytes(value, field)) for key, value in data.items()}
+        return None if data is None else generate(_to_bytes(data, field))
 
-    def _hidden(self, value: Any) -> Any:
+    def _redact_all(self, value: Any) -> Any:
         if isinstance(value, dict):
-            return {self.known.replaced_key(key): self._hidden(item) for key, item in value.items()}
+            return {self.matcher.redact_key(key): self._redact_all(item) for key, item in value.items()}
         if isinstance(value, list):
-            return [self._hidden(item) for item in value]
-        return value if value is None else self.mask.placeholders.of(_content(value, ""))
+            return [self._redact_all(item) for item in value]
+        return None if value is None else self.placeholders.generate(_to_bytes(value))
 
 
-def _secrets_in(value: Any, hidden: list[Path], list_of_secrets: bool = False) -> Iterator[Secret]:
-    if hidden and () in hidden:
-        yield from _scalars(value)
+def _find_secrets(value: Any, secret_paths: list[FieldPath], in_secret_list: bool = False) -> Iterator[SecretValue]:
+    if () in secret_paths:
+        yield from _find_scalars(value)
     elif isinstance(value, dict):
-        is_secret = list_of_secrets or _is_secret(value)
-        of_secrets = value.get("kind") == "SecretList"
-        for key, item in value.items():
-            if is_secret and key in _DATA:
-                values = item if isinstance(item, dict) else {"": item}
-                for name, one in values.items():
-                    yield from (Secret.of(content, name) for content in _known_contents(one, key))
-            elif of_secrets and key == "items" and isinstance(item, list):
-                for one in item:
-                    yield from _secrets_in(one, [], True)
-            elif isinstance(item, dict | list) or hidden:
-                yield from _secrets_in(item, _below(hidden, key))
+        is_secret = in_secret_list or _is_secret(value)
+        for key, child in value.items():
+            if is_secret and key in _DATA_FIELDS:
+                data = child if isinstance(child, dict) else {"": child}
+                for name, entry in data.items():
+                    yield from (SecretValue.from_entry(content, name) for content in _list_contents(entry, key))
+            elif key == "items" and value.get("kind") == "SecretList" and isinstance(child, list):
+                for item in child:
+                    yield from _find_secrets(item, [], True)
+            elif isinstance(child, dict | list) or secret_paths:
+                yield from _find_secrets(child, _descend(secret_paths, key))
     elif isinstance(value, list):
         for index, item in enumerate(value):
-            if isinstance(item, dict | list) or hidden:
-                yield from _secrets_in(item, _below(hidden, str(index)))
+            if isinstance(item, dict | list) or secret_paths:
+                yield from _find_secrets(item, _descend(secret_paths, str(index)))
 
 
-def _scalars(value: Any) -> Iterator[Secret]:
+def _find_scalars(value: Any) -> Iterator[SecretValue]:
     if isinstance(value, dict | list):
         for item in value.values() if isinstance(value, dict) else value:
-            yield from _scalars(item)
+            yield from _find_scalars(item)
     elif value is not None:
-        yield Secret(_content(value, ""))
+        yield SecretValue(_to_bytes(value))
 
 
-def _below(hidden: list[Path], step: str) -> list[Path]:
-    return [path[1:] for path in hidden if path[0] == step] if hidden else hidden
+def _descend(paths: list[FieldPath], step: str) -> list[FieldPath]:
+    return [path[1:] for path in paths if path[0] == step] if paths else paths
 
 
-def _copies(metadata: Any) -> list[Path]:
+def _find_copy_annotations(metadata: Any) -> list[FieldPath]:
     return [
         ("annotations", name)
-        for name, text in mapping_of(mapping_of(metadata).get("annotations")).items()
-        if name in _COPIES or (isinstance(text, str) and text.lstrip().startswith(_BEGINNINGS_OF_COPIES))
+        for name, text in as_dict(as_dict(metadata).get("annotations")).items()
+        if name in _COPY_ANNOTATIONS or (isinstance(text, str) and text.lstrip().startswith(_COPY_PREFIXES))
     ]
 
 
@@ -213,32 +206,32 @@ def _is_secret(manifest: dict[str, Any]) -> bool:
     return manifest.get("kind") == "Secret" and "/" not in str(manifest.get("apiVersion", ""))
 
 
-def _key(manifest: Manifest) -> ObjectKey:
-    """The identity of what may be no proper object."""
-    named = mapping_of(manifest.get("metadata"))
+def _get_lenient_key(manifest: Manifest) -> ObjectKey:
+    """Return the key of an object that might be malformed."""
+    metadata = as_dict(manifest.get("metadata"))
     group, _version = split_api_version(str(manifest.get("apiVersion", "")))
-    texts = (manifest.get("kind"), named.get("namespace"), named.get("name"))
-    return ObjectKey(group, *(str(text or "") for text in texts))
+    parts = (manifest.get("kind"), metadata.get("namespace"), metadata.get("name"))
+    return ObjectKey(group, *(str(part or "") for part in parts))
 
 
-def _content(value: Any, field: str) -> bytes:
+def _to_bytes(value: Any, field: str = "") -> bytes:
     if not isinstance(value, str):
         return json.dumps(value, sort_keys=True).encode()
     raw = value.encode("utf-8", "surrogatepass")
     if field == "data":
         try:
-            # The server passes over line breaks, and over no other white space.
+            # The API server ignores line breaks in base64, but no other whitespace.
             return base64.b64decode(raw.translate(None, b"\r\n"), validate=True)
         except binascii.Error:
             return raw
     return raw
 
 
-def _known_contents(value: Any, field: str) -> Iterator[bytes]:
-    """A value of a Secret, and its base64 where that has several lines, which may stand elsewhere in the same form."""
+def _list_contents(value: Any, field: str) -> Iterator[bytes]:
+    """Yield the decoded value of a Secret entry. Also yield line-wrapped base64, which other objects might repeat."""
     if value is None:
         return
-    content = _content(value, field)
+    content = _to_bytes(value, field)
     yield content
     if isinstance(value, str) and "\n" in value.strip() and content != value.encode("utf-8", "surrogatepass"):
         yield value.encode()

@@ -1,51 +1,46 @@
-"""Hides the values that a chart was given in what helm writes of it: a template may quote any of them, in any form."""
+"""Redact chart values from Helm output, because a template can print any value in an error message."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator
 
-from .index import LONG_FORM
-from .matcher import SHORTEST, KnownSecrets, Secret
+from .index import MIN_SUBSTRING_LENGTH
+from .matcher import MIN_SECRET_LENGTH, SecretMatcher, SecretValue
 
-HIDDEN = "…"
-"""Stands for what is hidden."""
+REDACTED = "…"
+"""The placeholder for a redacted value."""
 
-_MOST_VALUES = 10_000
-"""All forms of so many are found within a second. With more, no text is shown at all."""
+# Indexing this many values takes about one second.
+_MAX_VALUES = 10_000
+# Longer messages skip the search for quoted values, which takes quadratic time on unterminated quotes.
+_MAX_MESSAGE_LENGTH = 16_384
 
-_LONGEST_MESSAGE = 16_384
-"""What stands in quotes is looked at in shorter texts only: quotes that never end cost the square of the length."""
-
-_DIGITS = re.compile(r"(?<![\w.:])\d+(?![\w.])")
+_INTEGER = re.compile(r"(?<![\w.:])\d+(?![\w.])")
 
 
-class HiddenValues:
-    """Whole or in part, re-indented, quoted, as base64 or in a URL; see ``KnownSecrets``.
-
-    :param values: those shorter than 4 characters are left in texts, and so are words such as ``true``.
-    """
+class ValuesRedactor:
+    """Redactor for chart values. It matches like `SecretMatcher`, and also finds re-indented values and integers."""
 
     def __init__(self, values: Collection[str]) -> None:
-        self._too_many = len(values) > _MOST_VALUES
-        self._digits = frozenset(value for value in values if value.isdecimal() and len(value) >= SHORTEST)
-        parts = set() if self._too_many else {part for value in values for part in _parts(value)}
-        secrets = [Secret(part.encode("utf-8", "replace")) for part in parts]
-        self._known = KnownSecrets(secrets, (), lambda _content: HIDDEN)
+        self._has_too_many = len(values) > _MAX_VALUES
+        self._integers = frozenset(value for value in values if value.isdecimal() and len(value) >= MIN_SECRET_LENGTH)
+        variants = set() if self._has_too_many else {variant for value in values for variant in _list_variants(value)}
+        secrets = [SecretValue(variant.encode("utf-8", "replace")) for variant in variants]
+        self._matcher = SecretMatcher(secrets, (), lambda _content: REDACTED)
 
-    def replaced(self, text: str) -> str:
-        """The text with ``…`` for each value."""
-        if self._too_many:
-            return "it may quote one of the values, which are too many to look for, and is not shown"
-        known = self._known
-        text = known.replaced_in_message(text) if len(text) <= _LONGEST_MESSAGE else known.replaced(text)
-        return _DIGITS.sub(lambda match: HIDDEN if match[0] in self._digits else match[0], text)
+    def redact(self, text: str) -> str:
+        """Replace each value with `REDACTED`. If there are too many values, return a notice instead of the text."""
+        if self._has_too_many:
+            return "the message is hidden because there are too many values to redact"
+        text = self._matcher.redact_message(text) if len(text) <= _MAX_MESSAGE_LENGTH else self._matcher.redact(text)
+        return _INTEGER.sub(lambda match: REDACTED if match[0] in self._integers else match[0], text)
 
 
-def _parts(value: str) -> Iterator[str]:
+def _list_variants(value: str) -> Iterator[str]:
     yield value
     lines = value.split("\n")
     if len(lines) > 1:
-        yield from (line.strip() for line in lines if len(line.strip()) >= LONG_FORM)
-    # As it stands in what was made one line, however it was indented.
+        yield from (line.strip() for line in lines if len(line.strip()) >= MIN_SUBSTRING_LENGTH)
+    # A message that was collapsed to one line contains the value with normalized whitespace.
     yield " ".join(value.split())

@@ -1,8 +1,8 @@
-"""Fields that the source does not have and that the server does not take together with what the source says.
+"""Remove server defaults that conflict with the desired object.
 
-A Deployment gets ``rollingUpdate`` by default; one that becomes ``Recreate`` must not have it. Client-side tools take
-it away with the change. Server-side apply does not: nobody owns a default. So such a field becomes ours before the
-apply, by a patch that changes nothing else, and the apply removes it together with the change (both observed).
+For example, a Deployment gets `rollingUpdate` by default, but must not have it with the `Recreate` strategy.
+Server-side apply does not remove such a default, because no field manager owns it. The add-on therefore takes ownership
+of the field first, so that the apply removes the field.
 """
 
 from __future__ import annotations
@@ -13,106 +13,110 @@ from ...common.errors import ClusterError
 from ...common.names import FIELD_MANAGER
 from ..api.client import Client
 from ..api.errors import ApiError
-from ..manifest.fieldpath import NOTHING, Path, value_at, with_value
+from ..manifest.fieldpath import MISSING, FieldPath, get_field, with_field
 from ..manifest.objects import Manifest
-from .managed_fields import FieldTree, owners_of, union_of
-from .ownership import Takeover, new_own_entry, own_entry
-from .patch import patch_ownership
-from .predict import overlaid
+from .managed_fields import FieldTree, find_field_owners, merge_field_trees
+from .ownership import FieldTakeover, build_own_apply_entry, find_own_apply_entry
+from .patch import patch_managed_fields
+from .predict import merge_into_live
 
-_REASONS = frozenset({"FieldValueForbidden", "FieldValueInvalid"})
+_CONFLICT_REASONS = frozenset({"FieldValueForbidden", "FieldValueInvalid"})
 
 
-def leftovers_of(refusal: ApiError, body: Manifest, live: Manifest) -> list[Path]:
-    """The fields, if the server refuses the body for nothing else; each next to one that the body has."""
-    if refusal.status != 422 or refusal.immutable_fields:
+def find_conflicting_defaults(error: ApiError, desired: Manifest, live: Manifest) -> list[FieldPath]:
+    """Return the defaulted fields that caused the error, or an empty list if the error has any other cause."""
+    if error.status != 422 or error.immutable_fields:
         return []
-    paths = [tuple(cause.field.split(".")) for cause in refusal.causes]
-    reasons = {cause.reason for cause in refusal.causes}
-    left = all(len(path) > 1 and _is_left(body, live, path) for path in paths)
-    return list(dict.fromkeys(paths)) if left and reasons <= _REASONS else []
+    paths = [tuple(cause.field.split(".")) for cause in error.causes]
+    reasons = {cause.reason for cause in error.causes}
+    all_defaulted = all(len(path) > 1 and _is_defaulted(desired, live, path) for path in paths)
+    return list(dict.fromkeys(paths)) if all_defaulted and reasons <= _CONFLICT_REASONS else []
 
 
-def _is_left(body: Manifest, live: Manifest, path: Path) -> bool:
-    absent = value_at(body, path) in (NOTHING, None)
-    return absent and bool(value_at(body, path[:-1]) or None) and value_at(live, path) not in (NOTHING, None)
-
-
-def with_leftovers(body: Manifest, live: Manifest, paths: list[Path]) -> Manifest:
-    """A body that the server takes: what is around these fields is as it is live."""
+def keep_conflicting_defaults(desired: Manifest, live: Manifest, paths: list[FieldPath]) -> Manifest:
+    """Return the desired object with the live value of each field's parent, so that the API server accepts it."""
     for path in paths:
-        body = with_value(body, path[:-1], value_at(live, path[:-1]))
-    return body
+        desired = with_field(desired, path[:-1], get_field(live, path[:-1]))
+    return desired
 
 
-def without_leftovers(predicted: Manifest, body: Manifest, paths: list[Path]) -> Manifest:
-    """What the apply of the body makes of an object once these fields are ours."""
+def remove_conflicting_defaults(predicted: Manifest, desired: Manifest, paths: list[FieldPath]) -> Manifest:
+    """Return the predicted object without these fields, and with the desired values of their siblings."""
     for path in paths:
-        around = {name: value for name, value in value_at(predicted, path[:-1]).items() if name != path[-1]}
-        wanted = {name: value for name, value in value_at(body, path[:-1]).items() if value is not None}
-        predicted = with_value(predicted, path[:-1], overlaid(around, wanted))
+        siblings = {name: value for name, value in get_field(predicted, path[:-1]).items() if name != path[-1]}
+        overrides = {name: value for name, value in get_field(desired, path[:-1]).items() if value is not None}
+        predicted = with_field(predicted, path[:-1], merge_into_live(siblings, overrides))
     return predicted
 
 
-def owners_of_leftovers(live: Manifest, paths: list[Path]) -> list[Takeover]:
-    """Whose fields these are, if they are anybody's but ours."""
+def find_conflicting_default_owners(live: Manifest, paths: list[FieldPath]) -> list[FieldTakeover]:
+    """Return a takeover for each other field manager that owns one of these fields."""
     return [
-        Takeover(entry.manager, f".{'.'.join(path)}")
+        FieldTakeover(entry.manager, f".{'.'.join(path)}")
         for path in paths
-        for entry in owners_of(live, path)
+        for entry in find_field_owners(live, path)
         if entry.manager != FIELD_MANAGER
     ]
 
 
-def claim_leftovers(client: Client, path: str, live: Manifest, api_version: str, fields: list[Path]) -> Manifest:
-    """Make these fields ours alone; the object as it is then.
+def take_field_ownership(
+    client: Client, path: str, live: Manifest, api_version: str, fields: list[FieldPath]
+) -> Manifest:
+    """Take exclusive ownership of the fields and return the updated object.
 
-    :raises ApiError: it moved meanwhile (``precondition_failed``), or the server refuses.
-    :raises ClusterError: the server took the patch and did not do it.
+    Raises:
+        ApiError: The object changed after it was read, or the API server rejected the patch.
+        ClusterError: The API server accepted the patch but did not change the ownership.
     """
-    own = own_entry(live["metadata"])
-    trees = [*([own.get("fieldsV1") or {}] if own else []), *(_tree(live, field) for field in fields)]
-    entry = {**(own or new_own_entry(api_version, {})), "fieldsV1": union_of(trees)}
-    others = [value for value in live["metadata"].get("managedFields") or [] if value != own]
-    reply = patch_ownership(client, path, live, [*_without(others, fields), entry])
-    if any(not owners_of(reply, field) or owners_of_leftovers(reply, [field]) for field in fields):
+    own = find_own_apply_entry(live["metadata"])
+    trees = [(own or {}).get("fieldsV1") or {}, *(_build_tree(live, field) for field in fields)]
+    entry = {**(own or build_own_apply_entry(api_version, {})), "fieldsV1": merge_field_trees(trees)}
+    others = [other for other in live["metadata"].get("managedFields") or [] if other != own]
+    result = patch_managed_fields(client, path, live, [*_remove_from_entries(others, fields), entry])
+    if find_conflicting_default_owners(result, fields) or not all(find_field_owners(result, field) for field in fields):
         names = ", ".join(".".join(field) for field in fields)
         raise ClusterError(
-            f"the API server did not let the ownership of {names} be taken over", hint="remove it by hand"
+            f"cannot take ownership of {names}: the API server ignored the managedFields patch",
+            hint="remove these fields from the live object manually",
         )
-    return reply
+    return result
 
 
-def _tree(live: Manifest, path: Path) -> FieldTree:
-    """All that is in a field, part by part: it has to go as well when the source names it, as null."""
-    tree = _parts(value_at(live, path))
+def _is_defaulted(desired: Manifest, live: Manifest, path: FieldPath) -> bool:
+    """Return True if only the live object has the field, and the desired object sets the field's parent."""
+    is_unset = get_field(desired, path) in (MISSING, None)
+    return is_unset and bool(get_field(desired, path[:-1])) and get_field(live, path) not in (MISSING, None)
+
+
+def _build_tree(live: Manifest, path: FieldPath) -> FieldTree:
+    # Own each nested field, so that the apply also removes nested fields if the manifest sets the parent to null.
+    tree = _build_value_tree(get_field(live, path))
     for step in reversed(path):
         tree = {f"f:{step}": tree}
     return tree
 
 
-def _parts(value: Any) -> FieldTree:
+def _build_value_tree(value: Any) -> FieldTree:
     if not (isinstance(value, dict) and value):
         return {}
-    return {".": {}, **{f"f:{name}": _parts(below) for name, below in value.items()}}
+    return {".": {}, **{f"f:{name}": _build_value_tree(child) for name, child in value.items()}}
 
 
-def _without(entries: list[dict[str, Any]], fields: list[Path]) -> list[dict[str, Any]]:
-    """Entries of others without these fields; one that is left without any goes."""
+def _remove_from_entries(entries: list[dict[str, Any]], fields: list[FieldPath]) -> list[dict[str, Any]]:
     kept = []
     for entry in entries:
         tree = entry.get("fieldsV1") or {}
         for path in () if entry.get("subresource") else fields:
-            tree = _cut(tree, path)
+            tree = _remove_from_tree(tree, path)
         if tree:
             kept.append({**entry, "fieldsV1": tree})
     return kept
 
 
-def _cut(tree: FieldTree, path: Path) -> FieldTree:
+def _remove_from_tree(tree: FieldTree, path: FieldPath) -> FieldTree:
     name, rest = f"f:{path[0]}", path[1:]
     if name not in tree:
         return tree
-    below = _cut(tree[name], rest) if rest else {}
-    others = {key: value for key, value in tree.items() if key != name}
-    return {**others, name: below} if below else others
+    subtree = _remove_from_tree(tree[name], rest) if rest else {}
+    siblings = {key: value for key, value in tree.items() if key != name}
+    return {**siblings, name: subtree} if subtree else siblings

@@ -1,76 +1,52 @@
-"""What an apply would change in one object: as text for people, as a JSON patch for programs, secrets masked in both.
+"""Compare two states of an object and produce a redacted unified diff and JSON patch.
 
-Compared are two states from the server (live, and the answer to a dry run), so that its defaults stand on both sides.
-Lines of more than 500 characters (a dashboard as JSON in one line) are shown around their first difference.
+Callers normally compare the live object with a dry-run response, so that server defaults appear on both sides.
 """
 
 from __future__ import annotations
 
 import difflib
 import itertools
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Literal
 
 from ...common.codec import canonical_json
 from ...common.names import LAST_APPLIED_ANNOTATION, OWNER_LABEL
-from ...common.text import counted, lines_of
+from ...common.text import format_count, split_lines
 from ..manifest.objects import Manifest
-from ..redact.redactor import Mask
-from .diff_yaml import digest, display
+from ..redact.redactor import Redactor
+from .diff_yaml import compute_short_digest, format_display_yaml
 
 try:
     import jsonpatch
-except ImportError:  # pragma: no cover  (the module's edge reports it)
+except ImportError:  # pragma: no cover  (the entry point reports the missing library)
     jsonpatch = None  # type: ignore[assignment]
 
 _SET_BY_SERVER = frozenset({"managedFields", "resourceVersion", "uid", "generation", "creationTimestamp", "selfLink"})
 _CONTEXT_LINES = 3
-_LONGEST_LINE = 500
-_LAST_LINE = len("… 1000000 more lines\n")
-_BEGINNING = 80
-_BEFORE_DIFFERENCE = 100
-_FROM_DIFFERENCE = 200
+_FOOTER_LENGTH = len("… 1000000 more lines\n")
 
-_MOST_COMPARISONS = 10_000_000
-"""Of lines with equal lines; beyond it (a second) what was not compared is shown as removed and added. Definitions of
-resources of 9,000 lines need less than a million."""
+# A longer line, such as a JSON dashboard, is reduced to its prefix and an excerpt around the first difference.
+_MAX_LINE_LENGTH = 500
+_PREFIX_LENGTH = 80
+_EXCERPT_BEFORE = 100
+_EXCERPT_AFTER = 200
 
-Change = tuple[int, int, int, int]
-"""Lines of the one text that became lines of the other: start and end in the one, start and end in the other."""
+# About one second of work. A CRD of 9,000 lines needs fewer than one million comparisons.
+_MAX_COMPARISONS = 10_000_000
 
-
-def comparable(manifest: Manifest) -> Manifest:
-    """The object without what always differs: what the server sets, its status, our label, and kubectl's copy of it.
-
-    Maps that this leaves empty are left out too. The rest is shared with the original, which stays as it is.
-    """
-    kept = {key: value for key, value in manifest.items() if key != "status"}
-    metadata = kept.get("metadata")
-    if not isinstance(metadata, dict):
-        return kept
-    metadata = {key: value for key, value in metadata.items() if key not in _SET_BY_SERVER}
-    for part, ours in (("labels", OWNER_LABEL), ("annotations", LAST_APPLIED_ANNOTATION)):
-        values = metadata.get(part)
-        if isinstance(values, dict) and ours in values:
-            metadata[part] = {key: value for key, value in values.items() if key != ours}
-            if not metadata[part]:
-                del metadata[part]
-    kept["metadata"] = metadata
-    if not metadata:
-        del kept["metadata"]
-    return kept
+_Opcode = tuple[Literal["replace", "delete", "insert", "equal"], int, int, int, int]
 
 
 @dataclass(frozen=True, slots=True)
-class Difference:
-    """What to show of a change; everything is empty when there is none.
+class ObjectDiff:
+    """The redacted difference between two states of an object. All fields are empty if the states are equal.
 
-    :param before: YAML for people, masked, with sorted keys as ``kubectl get -o yaml`` shows it; empty for an absent
-        object. Long lines and base64 are shortened in it.
-    :param after: the same of the other state.
-    :param patch: RFC 6902, masked, nothing shortened; an object that comes or goes as a whole is one operation on the
-        path ``""``.
+    Attributes:
+        before: The old state as display YAML with long lines shortened. Empty if the object does not exist.
+        after: The new state in the same format.
+        patch: The full RFC 6902 patch. A creation or deletion is a single operation on the path `""`.
     """
 
     before: str
@@ -79,63 +55,78 @@ class Difference:
 
     @property
     def changed(self) -> bool:
+        """True if the two states differ."""
         return bool(self.patch) or self.before != self.after
 
-    def unified(self, header: str, limit_lines: int | None = None, limit_characters: int | None = None) -> str:
-        """A unified diff of the two texts, empty when nothing differs.
+    def format_unified(self, header: str, max_lines: int | None = None, max_characters: int | None = None) -> str:
+        """Return a unified diff, or an empty string if nothing changed.
 
-        :param header: what it is about, such as ``Deployment web/api``.
-        :param limit_lines: the most lines below the header; a last line says how many more there were.
-        :param limit_characters: the most characters of all of it; also cut between two lines.
+        Args:
+            header: The object name, such as `Deployment web/api`.
+            max_lines: The maximum number of lines after the header. A final line reports how many were omitted.
+            max_characters: The maximum total length. The diff is truncated between lines.
         """
         if not self.changed:
             return ""
-        head = [f"--- {header}", f"+++ {header}"]
-        made = _unified(lines_of(self.before), lines_of(self.after))
-        lines = list(itertools.islice(made, limit_lines))
-        more = sum(1 for _ in made)
-        if not lines and not more:
-            lines = ["… differs only in characters that look the same"][:limit_lines]
-            more = 1 - len(lines)
-        if limit_characters is not None:
-            ends = list(itertools.accumulate(len(line) + 1 for line in (*head, *lines)))
-            room = limit_characters - (_LAST_LINE if ends[-1] > limit_characters or more else 0)
-            kept = max(0, sum(1 for end in ends if end <= room) - len(head))
-            more += max(0, len(lines) - kept)
+        header_lines = [f"--- {header}", f"+++ {header}"]
+        hunk_lines = _format_hunks(split_lines(self.before), split_lines(self.after))
+        lines = list(itertools.islice(hunk_lines, max_lines))
+        omitted = sum(1 for _ in hunk_lines)
+        if not lines and not omitted:
+            lines = ["… the changed characters look identical"][:max_lines]
+            omitted = 1 - len(lines)
+        if max_characters is not None:
+            offsets = list(itertools.accumulate(len(line) + 1 for line in (*header_lines, *lines)))
+            budget = max_characters - (_FOOTER_LENGTH if offsets[-1] > max_characters or omitted else 0)
+            kept = max(0, sum(1 for offset in offsets if offset <= budget) - len(header_lines))
+            omitted += len(lines) - kept
             del lines[kept:]
-        if more:
-            lines.append(f"… {counted(more, 'more line')}")
-        return "\n".join((*head, *lines)) + "\n"
+        if omitted:
+            lines.append(f"… {format_count(omitted, 'more line')}")
+        return "\n".join((*header_lines, *lines)) + "\n"
 
 
-def differs(before: Manifest, after: Manifest) -> bool:
-    """Whether two states of an object differ in what is compared."""
-    return not _equal(comparable(before), comparable(after))
+def normalize_for_diff(manifest: Manifest) -> Manifest:
+    """Return a shallow copy without status, server-set metadata, the add-on label and the last-applied annotation."""
+    normalized = {key: value for key, value in manifest.items() if key != "status"}
+    metadata = normalized.get("metadata")
+    if not isinstance(metadata, dict):
+        return normalized
+    metadata = {key: value for key, value in metadata.items() if key not in _SET_BY_SERVER}
+    for field, ignored in (("labels", OWNER_LABEL), ("annotations", LAST_APPLIED_ANNOTATION)):
+        values = metadata.get(field)
+        if isinstance(values, dict) and ignored in values:
+            metadata[field] = {key: value for key, value in values.items() if key != ignored}
+            if not metadata[field]:
+                del metadata[field]
+    normalized["metadata"] = metadata
+    if not metadata:
+        del normalized["metadata"]
+    return normalized
 
 
-def _equal(one: Any, other: Any) -> bool:
-    """In Python True equals 1; in JSON they are different values."""
-    return bool(one == other) and canonical_json(one) == canonical_json(other)
+def has_diff(before: Manifest, after: Manifest) -> bool:
+    """Return True if two states of an object differ after normalization."""
+    return not _is_json_equal(normalize_for_diff(before), normalize_for_diff(after))
 
 
-def difference(before: Manifest | None, after: Manifest | None, mask: Mask) -> Difference:
-    """What leads from one state of an object to another, None being its absence.
-
-    A secret value that changed still shows as changed. For equal states no text is made: most objects do not differ.
-    """
-    old, new = (None if state is None else comparable(state) for state in (before, after))
-    if not _equal(old, new):
-        old, new = (None if state is None else mask.object(state) for state in (old, new))
-    if _equal(old, new):
-        return Difference("", "", [])
-    return Difference(*_shortened(_text(old), _text(new)), _patch(old, new))
+def compute_diff(before: Manifest | None, after: Manifest | None, redactor: Redactor) -> ObjectDiff:
+    """Return the redacted difference between two states of an object. `None` means that the object does not exist."""
+    old, new = (None if state is None else normalize_for_diff(state) for state in (before, after))
+    if not _is_json_equal(old, new):
+        old, new = (None if state is None else redactor.redact_object(state) for state in (old, new))
+    if _is_json_equal(old, new):
+        return ObjectDiff("", "", [])
+    old_yaml, new_yaml = ("" if state is None else format_display_yaml(state) for state in (old, new))
+    return ObjectDiff(*_shorten_long_lines(old_yaml, new_yaml), _build_patch(old, new))
 
 
-def _text(manifest: Manifest | None) -> str:
-    return "" if manifest is None else display(manifest)
+def _is_json_equal(first: Any, second: Any) -> bool:
+    # Python treats `True` and `1` as equal, but JSON does not.
+    return bool(first == second) and canonical_json(first) == canonical_json(second)
 
 
-def _patch(old: Manifest | None, new: Manifest | None) -> list[dict[str, Any]]:
+def _build_patch(old: Manifest | None, new: Manifest | None) -> list[dict[str, Any]]:
     if old is None:
         return [{"op": "add", "path": "", "value": new}]
     if new is None:
@@ -144,117 +135,92 @@ def _patch(old: Manifest | None, new: Manifest | None) -> list[dict[str, Any]]:
     return operations
 
 
-def _shortened(before: str, after: str) -> tuple[str, str]:
-    """Both texts without long lines; two lines of which one became the other are shortened around what differs."""
-    old, new = lines_of(before), lines_of(after)
-    if max(map(len, itertools.chain(old, new)), default=0) <= _LONGEST_LINE:
+def _shorten_long_lines(before: str, after: str) -> tuple[str, str]:
+    old, new = split_lines(before), split_lines(after)
+    if max(map(len, itertools.chain(old, new)), default=0) <= _MAX_LINE_LENGTH:
         return before, after
-    changes = _changes(old, new)
-    shown_old, shown_new = [_beginning(line) for line in old], [_beginning(line) for line in new]
-    for old_start, old_end, new_start, new_end in changes:
-        # Two lines that begin alike must not come to look the same.
-        shown_old[old_start:old_end] = [_beginning(line, told=True) for line in old[old_start:old_end]]
-        shown_new[new_start:new_end] = [_beginning(line, told=True) for line in new[new_start:new_end]]
-        for at, to in zip(range(old_start, old_end), range(new_start, new_end), strict=False):
-            if max(len(old[at]), len(new[to])) > _LONGEST_LINE:
-                same = _same_beginning(old[at], new[to])
-                shown_old[at], shown_new[to] = _around(old[at], same), _around(new[to], same)
-    return "".join(f"{line}\n" for line in shown_old), "".join(f"{line}\n" for line in shown_new)
+    short_old: list[str] = []
+    short_new: list[str] = []
+    for tag, old_start, old_end, new_start, new_end in _LineMatcher(old, new).get_opcodes():
+        # The digest keeps changed lines distinct when they have the same prefix.
+        short_old += [_truncate_line(line, with_digest=tag != "equal") for line in old[old_start:old_end]]
+        short_new += [_truncate_line(line, with_digest=tag != "equal") for line in new[new_start:new_end]]
+        for i, j in zip(range(old_start, old_end), range(new_start, new_end), strict=False):
+            if tag != "equal" and max(len(old[i]), len(new[j])) > _MAX_LINE_LENGTH:
+                offset = _count_common_prefix(old[i], new[j])
+                short_old[i], short_new[j] = _format_excerpt(old[i], offset), _format_excerpt(new[j], offset)
+    return "".join(f"{line}\n" for line in short_old), "".join(f"{line}\n" for line in short_new)
 
 
-def _beginning(line: str, told: bool = False) -> str:
-    if len(line) <= _LONGEST_LINE:
+def _truncate_line(line: str, *, with_digest: bool) -> str:
+    if len(line) <= _MAX_LINE_LENGTH:
         return line
-    shown = line[: _BEFORE_DIFFERENCE + _FROM_DIFFERENCE]
-    return f"{shown}… ({len(line)} characters{f', {digest(line)}' if told else ''})"
+    digest = f", {compute_short_digest(line)}" if with_digest else ""
+    return f"{line[: _EXCERPT_BEFORE + _EXCERPT_AFTER]}… ({len(line)} characters{digest})"
 
 
-def _around(line: str, same: int) -> str:
-    start, end = same - _BEFORE_DIFFERENCE, same + _FROM_DIFFERENCE
-    beginning = line[:start] if start <= _BEGINNING else f"{line[:_BEGINNING]}…"
-    rest = "…" if end < len(line) else ""
-    told = f" ({len(line)} characters)" if len(line) > _LONGEST_LINE else ""
-    return f"{beginning}{line[max(start, 0) : end]}{rest}{told}"
+def _format_excerpt(line: str, offset: int) -> str:
+    start, end = max(offset - _EXCERPT_BEFORE, 0), offset + _EXCERPT_AFTER
+    prefix = line[:start] if start <= _PREFIX_LENGTH else f"{line[:_PREFIX_LENGTH]}…"
+    ellipsis = "…" if end < len(line) else ""
+    length = f" ({len(line)} characters)" if len(line) > _MAX_LINE_LENGTH else ""
+    return f"{prefix}{line[start:end]}{ellipsis}{length}"
 
 
-def _same_beginning(one: str, other: str) -> int:
-    """How many characters; by halves, since the texts can be long."""
-    least, most = 0, min(len(one), len(other))
-    while least < most:
-        middle = (least + most + 1) // 2
-        if one[least:middle] == other[least:middle]:
-            least = middle
-        else:
-            most = middle - 1
-    return least
+def _count_common_prefix(first: Sequence[str], second: Sequence[str]) -> int:
+    limit = min(len(first), len(second))
+    return next((index for index in range(limit) if first[index] != second[index]), limit)
 
 
-def _changes(before: list[str], after: list[str]) -> list[Change]:
-    """Where two texts differ; difflib gets only the part between the first and the last line that differ."""
-    shortest = min(len(before), len(after))
-    head = next((at for at in range(shortest) if before[at] != after[at]), shortest)
-    tail = next((at for at in range(shortest - head) if before[-1 - at] != after[-1 - at]), shortest - head)
-    matcher = _BoundedMatcher(before[head : len(before) - tail], after[head : len(after) - tail])
-    return [
-        (head + old_start, head + old_end, head + new_start, head + new_end)
-        for tag, old_start, old_end, new_start, new_end in matcher.get_opcodes()
-        if tag != "equal"
-    ]
+class _LineMatcher(difflib.SequenceMatcher[str]):
+    """Line matcher with bounded run time.
 
-
-class _BoundedMatcher(difflib.SequenceMatcher[str]):
-    """Finds no more equal lines once it has compared as many as it may.
-
-    difflib takes quadratic time and more on texts with many equal lines, such as tables in a ConfigMap.
+    difflib takes at least quadratic time on repetitive input, such as a table in a ConfigMap. This subclass skips the
+    common first and last lines. After `_MAX_COMPARISONS`, it reports the remaining lines as replaced.
     """
 
     b2j: dict[str, list[int]]
 
-    def __init__(self, before: list[str], after: list[str]) -> None:
-        super().__init__(None, before, after)
-        self._left = _MOST_COMPARISONS
-        # What looking through the lines up to each one takes: it is compared with all lines that equal it.
-        self._work = [0, *itertools.accumulate(1 + len(self.b2j.get(line, ())) for line in before)]
+    def __init__(self, old: list[str], new: list[str]) -> None:
+        head = _count_common_prefix(old, new)
+        tail = _count_common_prefix(old[head:][::-1], new[head:][::-1])
+        old_end, new_end = len(old) - tail, len(new) - tail
+        super().__init__(None, old[head:old_end], new[head:new_end])
+        self._offset = head
+        self._head: list[_Opcode] = [("equal", 0, head, 0, head)] if head else []
+        self._tail: list[_Opcode] = [("equal", old_end, len(old), new_end, len(new))] if tail else []
+        self._budget = _MAX_COMPARISONS
+        # difflib compares each old line with every equal new line.
+        self._costs = [0, *itertools.accumulate(1 + len(self.b2j.get(line, ())) for line in old[head:old_end])]
+
+    def get_opcodes(self) -> list[_Opcode]:
+        shift = self._offset
+        middle = [
+            (tag, i1 + shift, i2 + shift, j1 + shift, j2 + shift) for tag, i1, i2, j1, j2 in super().get_opcodes()
+        ]
+        return [*self._head, *middle, *self._tail]
 
     def find_longest_match(
         self, alo: int = 0, ahi: int | None = None, blo: int = 0, bhi: int | None = None
     ) -> difflib.Match:
-        work = self._work[-1 if ahi is None else ahi] - self._work[alo]
-        if work > self._left:
+        cost = self._costs[-1 if ahi is None else ahi] - self._costs[alo]
+        if cost > self._budget:
             return difflib.Match(alo, blo, 0)
-        self._left -= work
+        self._budget -= cost
         return super().find_longest_match(alo, ahi, blo, bhi)
 
 
-def _unified(before: list[str], after: list[str]) -> Iterator[str]:
-    """The hunks of a unified diff."""
-    for hunk in _hunks(_changes(before, after)):
-        old_start, _, new_start, _ = hunk[0]
-        _, old_end, _, new_end = hunk[-1]
-        lead, trail = min(_CONTEXT_LINES, old_start), min(_CONTEXT_LINES, len(before) - old_end)
-        yield f"@@ -{_range(old_start - lead, old_end + trail)} +{_range(new_start - lead, new_end + trail)} @@"
-        at = old_start - lead
-        for old_start, old_end, new_start, new_end in hunk:
-            yield from (f" {line}" for line in before[at:old_start])
-            yield from (f"-{line}" for line in before[old_start:old_end])
-            yield from (f"+{line}" for line in after[new_start:new_end])
-            at = old_end
-        yield from (f" {line}" for line in before[at : at + trail])
+def _format_hunks(old: list[str], new: list[str]) -> Iterator[str]:
+    for hunk in _LineMatcher(old, new).get_grouped_opcodes(_CONTEXT_LINES):
+        yield f"@@ -{_format_range(hunk[0][1], hunk[-1][2])} +{_format_range(hunk[0][3], hunk[-1][4])} @@"
+        for tag, old_start, old_end, new_start, new_end in hunk:
+            if tag == "equal":
+                yield from (f" {line}" for line in old[old_start:old_end])
+            else:
+                yield from (f"-{line}" for line in old[old_start:old_end])
+                yield from (f"+{line}" for line in new[new_start:new_end])
 
 
-def _hunks(changes: list[Change]) -> Iterator[list[Change]]:
-    """Changes whose surroundings meet belong together."""
-    hunk: list[Change] = []
-    for change in changes:
-        if hunk and change[0] - hunk[-1][1] > 2 * _CONTEXT_LINES:
-            yield hunk
-            hunk = []
-        hunk.append(change)
-    if hunk:
-        yield hunk
-
-
-def _range(start: int, end: int) -> str:
-    """Lines of a hunk as diff writes them: an empty range begins at the line before it."""
-    length = end - start
-    return f"{start if length == 0 else start + 1},{length}"
+def _format_range(start: int, end: int) -> str:
+    # In a unified diff, an empty range starts at the preceding line.
+    return f"{start + 1 if end > start else start},{end - start}"

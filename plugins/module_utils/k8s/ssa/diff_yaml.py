@@ -1,10 +1,9 @@
-"""YAML for people, not to be read back: what ``kubectl get -o yaml`` shows, with all that is invisible made visible.
+r"""Format values like `kubectl get -o yaml`, but with invisible characters made visible. The output is display-only.
 
-- Text of several lines is a block of lines, whatever stands in it.
-- In it, a tab is ``␉``, a carriage return ``␍``, blanks at the end of a line are ``·``, other control characters their
-  pictures (``␛``), and what nobody sees or changes the direction of text is its code (``\\u200b``). Text of one line
-  with such characters is quoted, with escapes. No control character gets out as itself: a terminal would obey it.
-- Base64 of more than 100 characters is its beginning, its length and a digest: what differs still differs.
+- Multi-line strings are always block scalars. They show tabs as `␉`, carriage returns as `␍`, trailing spaces as `·`,
+  other control characters as symbols such as `␛`, and zero-width or bidirectional characters as escapes (`\u200b`).
+- Single-line strings with such characters are quoted and escaped, so no control character reaches the terminal.
+- Base64 longer than 100 characters is reduced to its prefix, its length and a digest.
 """
 
 from __future__ import annotations
@@ -15,158 +14,150 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any
 
-from ...common.text import code_of, is_visible, with_stand_ins
+from ...common.text import escape_character, is_visible, replace_invisible
 from ..manifest.yaml import dump_yaml
 
-_LONGEST_BASE64 = 100
-_SHOWN_BASE64 = 20
+_MAX_BASE64_LENGTH = 100
+_BASE64_PREFIX_LENGTH = 20
 _BASE64 = re.compile(r"(?<![A-Za-z0-9+/])[A-Za-z0-9+/]{100}[A-Za-z0-9+/]+={0,2}")
-_ALL_KINDS = re.compile(r"(?=.*[a-z])(?=.*[A-Z])(?=.*[0-9])", re.DOTALL)
+_MIXED_ALPHANUMERIC = re.compile(r"(?=.*[a-z])(?=.*[A-Z])(?=.*[0-9])", re.DOTALL)
 
-_MAY_BE_NUMBERS = frozenset("0123456789+-.")
+_MAX_NUMBER_LENGTH = 64
+_NUMBER_STARTS = frozenset("0123456789+-.")
 _INDICATORS = frozenset("#,[]{}&*!|>'\"%@` ")
-_WORDS = frozenset({"y", "yes", "n", "no", "true", "false", "on", "off", "null", "~", "", "=", "<<"})
+_RESERVED_WORDS = frozenset({"y", "yes", "n", "no", "true", "false", "on", "off", "null", "~", "", "=", "<<"})
 _CONSTANTS = {True: "true", False: "false", None: "null"}
 _ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\r": "\\r", "\t": "\\t", "\0": "\\0", "\x1b": "\\e"}
-_MARK = re.compile("[\u2400-\u2421]")
-_LONGEST_NUMBER = 64
-_END_OF_LINE = re.compile(r"[ ·]+$")
-_DELETE = "\x7f"
+_CONTROL_PICTURE = re.compile("[\u2400-\u2421]")
+_TRAILING_SPACE = re.compile(r"[ ·]+$")
 
 
-def display(value: Any) -> str:
-    """Block style with sorted keys, lists not indented, one line break at the end."""
+def format_display_yaml(value: Any) -> str:
+    """Return block-style YAML with sorted keys, unindented lists and a final newline."""
     lines: list[str] = []
     if isinstance(value, dict) and value:
-        _mapping(value, "", "", lines)
+        _write_map(value, "", "", lines)
     elif isinstance(value, list) and value:
-        _sequence(value, "", "", lines)
+        _write_list(value, "", "", lines)
     else:
-        lines += _scalar_lines("", value, "")
-    lines.append("")
-    return "\n".join(lines)
+        lines += _format_scalar("", value, "")
+    return "\n".join(lines) + "\n"
 
 
-def digest(text: str) -> str:
-    """By which two texts that look alike can be told apart; nothing that guards a secret."""
+def compute_short_digest(text: str) -> str:
+    """Return a digest that distinguishes similar strings. It is not keyed, so do not use it on secrets."""
     return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:8]
 
 
-def _mapping(mapping: dict[str, Any], lead: str, indent: str, lines: list[str]) -> None:
-    """:param lead: what the first line begins with, in place of the indentation (the ``- `` of a list)."""
-    for key in sorted(mapping):
-        value = mapping[key]
-        head = f"{lead}{_key(key)}:"
+def _write_map(fields: dict[str, Any], first_indent: str, indent: str, lines: list[str]) -> None:
+    """Append the lines of a map. In a list item, `first_indent` includes the dash."""
+    for key in sorted(fields):
+        value, name = fields[key], str(key)
+        prefix = first_indent + (_double_quote(name) if "\n" in name else _format_string(name)) + ":"
         if isinstance(value, dict) and value:
-            lines.append(head)
-            _mapping(value, f"{indent}  ", f"{indent}  ", lines)
+            lines.append(prefix)
+            _write_map(value, f"{indent}  ", f"{indent}  ", lines)
         elif isinstance(value, list) and value:
-            lines.append(head)
-            _sequence(value, indent, indent, lines)
+            lines.append(prefix)
+            _write_list(value, indent, indent, lines)
         else:
-            lines += _scalar_lines(f"{head} ", value, indent)
-        lead = indent
+            lines += _format_scalar(f"{prefix} ", value, indent)
+        first_indent = indent
 
 
-def _sequence(items: list[Any], lead: str, indent: str, lines: list[str]) -> None:
+def _write_list(items: list[Any], first_indent: str, indent: str, lines: list[str]) -> None:
     for item in items:
-        head, below = f"{lead}- ", f"{indent}  "
+        prefix, item_indent = f"{first_indent}- ", f"{indent}  "
         if isinstance(item, dict) and item:
-            _mapping(item, head, below, lines)
+            _write_map(item, prefix, item_indent, lines)
         elif isinstance(item, list) and item:
-            _sequence(item, head, below, lines)
+            _write_list(item, prefix, item_indent, lines)
         else:
-            lines += _scalar_lines(head, item, indent)
-        lead = indent
+            lines += _format_scalar(prefix, item, indent)
+        first_indent = indent
 
 
-def _scalar_lines(head: str, value: Any, indent: str) -> Iterator[str]:
-    """:param indent: of what the scalar is in; the lines of a block stand two blanks further right."""
+def _format_scalar(prefix: str, value: Any, parent_indent: str) -> Iterator[str]:
     if not isinstance(value, str):
-        yield head + _constant(value)
+        yield prefix + _format_constant(value)
     elif "\n" in value:
-        yield head + _block_header(value)
+        yield prefix + _format_block_header(value)
         for line in value.removesuffix("\n").split("\n"):
-            yield f"{indent}  {_visible(line)}" if line else ""
+            yield f"{parent_indent}  {_format_block_line(line)}" if line else ""
     else:
-        yield head + _line(value)
+        yield prefix + _format_string(value)
 
 
-def _constant(value: Any) -> str:
+def _format_constant(value: Any) -> str:
     if value is None or isinstance(value, bool):
         return _CONSTANTS[value]
     return "{}" if isinstance(value, dict) else "[]" if isinstance(value, list) else repr(value)
 
 
-def _block_header(text: str) -> str:
-    """As YAML writes it: ``-`` says that no line break ends the text, ``+`` that several do."""
+def _format_block_header(text: str) -> str:
+    """Return the block scalar header. `-` means no trailing newline, and `+` means more than one."""
     indentation = "2" if text[0] in " \n" else ""
     if not text.endswith("\n"):
         return f"|{indentation}-"
     return f"|{indentation}+" if text.endswith("\n\n") or text == "\n" else f"|{indentation}"
 
 
-def _visible(line: str) -> str:
-    line = _without_noise(line)
-    if is_visible(line) and line[-1] not in " ·" and not _MARK.search(line):
+def _format_block_line(line: str) -> str:
+    line = _shorten_base64(line)
+    if is_visible(line) and line[-1] not in " ·" and not _CONTROL_PICTURE.search(line):
         return line
-    # What looks like one of our own marks is told from it.
-    line = _MARK.sub(lambda match: code_of(match[0]), line)
-    line = _END_OF_LINE.sub(lambda match: "".join("·" if one == " " else code_of(one) for one in match[0]), line)
-    return with_stand_ins(line, _picture)
+    # Escape literal symbols, so that they differ from the symbols that represent invisible characters.
+    line = _CONTROL_PICTURE.sub(lambda match: escape_character(match[0]), line)
+    line = _TRAILING_SPACE.sub(lambda match: match[0].replace("·", escape_character("·")).replace(" ", "·"), line)
+    return replace_invisible(line, _get_symbol)
 
 
-def _picture(character: str) -> str:
+def _get_symbol(character: str) -> str:
     if character < " ":
         return chr(0x2400 + ord(character))
-    return "␡" if character == _DELETE else code_of(character)
+    return "␡" if character == "\x7f" else escape_character(character)
 
 
-def _key(key: Any) -> str:
-    text = str(key)
-    return _line(text) if "\n" not in text else _quoted(text)
-
-
-def _line(text: str) -> str:
+def _format_string(text: str) -> str:
     if not is_visible(text):
-        return _quoted(_without_noise(text))
-    text = _without_noise(text)
+        return _double_quote(_shorten_base64(text))
+    text = _shorten_base64(text)
     first = text[:1]
-    if first in _MAY_BE_NUMBERS and len(text) <= _LONGEST_NUMBER:
-        return _as_yaml(text)
+    if first in _NUMBER_STARTS and len(text) <= _MAX_NUMBER_LENGTH:
+        return _format_number_like(text)
     if (
         first in _INDICATORS
         or text[-1:] in (" ", ":")
         or (first in "-?:" and text[1:2] in ("", " "))
         or ": " in text
         or " #" in text
-        or (len(text) <= len("false") and text.lower() in _WORDS)
+        or (len(text) <= len("false") and text.lower() in _RESERVED_WORDS)
     ):
         return "'" + text.replace("'", "''") + "'"
     return text
 
 
 @lru_cache(maxsize=10_000)
-def _as_yaml(text: str) -> str:
-    """What may be a number, a date or a time for some reader of YAML."""
+def _format_number_like(text: str) -> str:
+    """Quote the string if a YAML parser could read it as a number, date or time."""
     return dump_yaml([text]).removeprefix("- ").removesuffix("\n")
 
 
-def _quoted(text: str) -> str:
-    """In double quotes, with escapes."""
+def _double_quote(text: str) -> str:
     escaped = "".join(
-        _ESCAPES.get(character) or (character if is_visible(character) else code_of(character)) for character in text
+        _ESCAPES.get(character) or (character if is_visible(character) else escape_character(character))
+        for character in text
     )
     return f'"{escaped}"'
 
 
-def _without_noise(text: str) -> str:
-    return _BASE64.sub(_shortened, text) if len(text) > _LONGEST_BASE64 else text
+def _shorten_base64(text: str) -> str:
+    return _BASE64.sub(_summarize_base64, text) if len(text) > _MAX_BASE64_LENGTH else text
 
 
-def _shortened(match: re.Match[str]) -> str:
+def _summarize_base64(match: re.Match[str]) -> str:
     text = match[0]
-    if not _ALL_KINDS.match(text):
-        # A path, a row of digits, a word repeated.
+    if not _MIXED_ALPHANUMERIC.match(text):
+        # This is more likely a path, a number or a repeated word.
         return text
-    return f"{text[:_SHOWN_BASE64]}… ({len(text)} characters of base64, {digest(text)})"
+    return f"{text[:_BASE64_PREFIX_LENGTH]}… ({len(text)} characters of base64, {compute_short_digest(text)})"

@@ -1,4 +1,4 @@
-"""What the server says that an apply would make of an object, in one request or, where one can't tell, in two."""
+"""Predict the result of applying or recreating an object with server-side dry runs."""
 
 from __future__ import annotations
 
@@ -11,287 +11,295 @@ from typing import Any
 from ...common.names import FIELD_MANAGER
 from ..api.client import Client
 from ..api.errors import ApiError, FieldConflict
-from ..manifest.fieldpath import NOTHING, Path, emptied_in, place_in, value_at, with_value, without_fields
+from ..manifest.fieldpath import (
+    MISSING,
+    FieldPath,
+    find_emptied_fields,
+    find_live_path,
+    get_field,
+    with_field,
+    without_fields,
+)
 from ..manifest.kinds import API_SERVICE
 from ..manifest.objects import GroupKind, Manifest
-from .defaults import leftovers_of, owners_of_leftovers, with_leftovers, without_leftovers
-from .managed_fields import Entry, entries_of, not_restored, values_in_both, within, without
-from .managers import UNKNOWN_OWNER, without_absorbed
-from .ownership import Takeover
-from .predict import overlaid, without_invented
+from .defaults import (
+    find_conflicting_default_owners,
+    find_conflicting_defaults,
+    keep_conflicting_defaults,
+    remove_conflicting_defaults,
+)
+from .managed_fields import (
+    ManagedFieldsEntry,
+    filter_present_fields,
+    find_unrestored_fields,
+    get_managed_fields,
+    pair_owned_values,
+    remove_owned_fields,
+)
+from .ownership import FieldTakeover
+from .predict import merge_into_live, strip_server_generated_values
+from .previous_managers import BEFORE_FIRST_APPLY_MANAGER, remove_migrated_fields
+
+# The spec of these kinds determines the name, so a dry run cannot use a temporary name.
+_FIXED_NAME_KINDS: frozenset[GroupKind] = frozenset({("apiextensions.k8s.io", "CustomResourceDefinition"), API_SERVICE})
+
+# API server messages for an IP address, port or quota that the existing object still uses.
+_IN_USE_MESSAGES = ("already allocated", "exceeded quota")
 
 
 @dataclass(slots=True)
-class DryRun:
-    """The object as it would be.
+class DryRunResult:
+    """The predicted result of an apply.
 
-    ``first`` has to be applied before the body itself, ``None`` when nothing has to. ``clears`` are fields that have to
-    become ours before, see ``leftovers``. ``removes`` are fields that go with the ownership of former tools, or get the
-    server's default instead. ``uncertain`` says why the whole of it could not be asked, empty if it was.
+    Attributes:
+        intermediate: A manifest that must be applied before the desired object, if any.
+        cleared_fields: Conflicting defaults that the add-on must own before the apply. See the `defaults` module.
+        removed_fields: Fields that the migration of field ownership removes or resets to their defaults.
+        unverified_reason: The reason why the API server could not verify the whole change, or an empty string.
     """
 
     predicted: Manifest
     created: bool
-    takes_over: list[Takeover]
+    takeovers: list[FieldTakeover]
     warnings: list[str]
-    first: Manifest | None = None
-    clears: list[Path] = field(default_factory=list)
-    removes: list[str] = field(default_factory=list)
-    uncertain: str = ""
+    intermediate: Manifest | None = None
+    cleared_fields: list[FieldPath] = field(default_factory=list)
+    removed_fields: list[str] = field(default_factory=list)
+    unverified_reason: str = ""
 
 
-def dry_run(
+@dataclass(frozen=True, slots=True)
+class RecreateDryRunResult:
+    """The predicted result of recreating an object. `unverified_reason` is empty if the API server verified it."""
+
+    predicted: Manifest
+    warnings: list[str] = field(default_factory=list)
+    unverified_reason: str = ""
+
+
+def dry_run_apply(
     client: Client,
     path: str,
-    body: Manifest,
+    desired: Manifest,
     live: Manifest | None,
-    absorbed: list[Entry],
+    migrated: list[ManagedFieldsEntry],
     *,
-    unappliable: bool = False,
-) -> DryRun:
-    """:param absorbed: entries of former tools that become ours just before the apply.
-    :param unappliable: the live object's managed fields have to be mended first, so that it can't be dry-run.
+    needs_repair: bool = False,
+) -> DryRunResult:
+    """Predict the result of applying the desired object.
 
-    :raises ApiError: the server refuses the object, or the change.
+    `migrated` lists the entries of previous field managers that the add-on takes over before the apply. Set
+    `needs_repair` if the API server rejects every apply until the live `managedFields` are repaired.
+
+    Raises:
+        ApiError: The API server rejected the object or the change.
     """
     try:
-        made = _asked(client, path, body, live, absorbed, unappliable=unappliable)
-    except ApiError as refusal:
-        leftovers = leftovers_of(refusal, body, live) if live else []
-        if live is None or not leftovers:
+        result = _predict(client, path, desired, live, migrated, needs_repair=needs_repair)
+    except ApiError as error:
+        defaults = find_conflicting_defaults(error, desired, live) if live else []
+        if live is None or not defaults:
             raise
-        made = _clearing(client, path, body, live, absorbed, leftovers, refusal)
-    made.predicted = without_invented(made.predicted, body, live)
-    return made
+        # One dry run cannot include both the ownership patch and the apply. Check the other changes first.
+        result = _predict(client, path, keep_conflicting_defaults(desired, live, defaults), live, migrated)
+        try:
+            _refine_prediction(client, path, result, remove_conflicting_defaults(result.predicted, desired, defaults))
+        except ApiError:
+            raise error from None
+        result.cleared_fields = defaults
+        result.takeovers += find_conflicting_default_owners(live, defaults)
+    result.predicted = strip_server_generated_values(result.predicted, desired, live)
+    return result
 
 
-def _asked(
+def dry_run_recreate(client: Client, path: str, desired: Manifest, kind: GroupKind) -> RecreateDryRunResult:
+    """Dry-run the creation of an object under a temporary name, because the object at `path` still exists.
+
+    Raises:
+        ApiError: The request failed. The message contains the real name of the object.
+    """
+    if kind in _FIXED_NAME_KINDS:
+        return RecreateDryRunResult(
+            desired, [], "cannot verify the replacement because this kind does not allow a temporary name"
+        )
+    collection, _, name = path.rpartition("/")
+    temporary_name = f"{name[:40].rstrip('.-')}-{secrets.token_hex(4)}"
+    renamed = {**desired, "metadata": {**desired["metadata"], "name": temporary_name}}
+    try:
+        response = client.apply(f"{collection}/{temporary_name}", renamed, dry_run=True)
+    except ApiError as error:
+        error.message = error.message.replace(temporary_name, name)
+        if any(text in error.server_message for text in _IN_USE_MESSAGES):
+            reason = f"cannot verify the replacement while the old object exists: {error.message}"
+            return RecreateDryRunResult(desired, [], reason)
+        raise
+    predicted = strip_server_generated_values(_replace_name(response.body, temporary_name, name), desired, None)
+    return RecreateDryRunResult(predicted, list(response.warnings))
+
+
+def _predict(
     client: Client,
     path: str,
-    body: Manifest,
+    desired: Manifest,
     live: Manifest | None,
-    absorbed: list[Entry],
+    migrated: list[ManagedFieldsEntry],
     *,
-    unappliable: bool = False,
-) -> DryRun:
-    emptied = list(emptied_in(body, live)) if live else []
-    if live and unappliable:
-        made = _as_update(client, path, body, live, absorbed)
-        made.uncertain = made.uncertain or "its ownership has to be repaired before an apply can be dry-run"
-        return made
-    if live and absorbed:
+    needs_repair: bool = False,
+) -> DryRunResult:
+    if live and needs_repair:
+        result = _predict_as_update(client, path, desired, live, migrated)
+        result.unverified_reason = result.unverified_reason or "cannot verify changes until managedFields is repaired"
+        return result
+    emptied = list(find_emptied_fields(desired, live)) if live else []
+    if live and migrated:
         try:
-            return _absorbing(client, path, body, emptied, absorbed)
-        except ApiError as refusal:
-            if refusal.status != 422 or not refusal.faults or emptied:
+            return _predict_migration(client, path, desired, emptied, migrated)
+        except ApiError as error:
+            if error.status != 422 or not error.validation_causes or emptied:
                 raise
-            # What goes with the absorption may be what is in the way: of `value` and `valueFrom` there can be only one.
-            made = _as_update(client, path, body, live, absorbed)
-            if made.uncertain:
+            # The migration might remove the invalid field, such as a `value` that `valueFrom` replaces.
+            result = _predict_as_update(client, path, desired, live, migrated)
+            if result.unverified_reason:
                 raise
-            return made
+            return result
     if emptied:
-        return _emptying(client, path, body, emptied)
-    return _applied(client, path, body)
+        return _predict_emptied_fields(client, path, desired, emptied)
+    return _predict_apply(client, path, desired)
 
 
-def _applied(client: Client, path: str, body: Manifest, absorbed: Collection[Entry] = ()) -> DryRun:
-    """Without force first, since only that tells what is taken from others; what is absorbed is ours by then."""
-    takes_over: list[Takeover] = []
+def _predict_apply(
+    client: Client, path: str, desired: Manifest, migrated: Collection[ManagedFieldsEntry] = ()
+) -> DryRunResult:
+    takeovers: list[FieldTakeover] = []
     try:
-        response = client.apply(path, body, dry_run=True, force=False)
+        # Only an apply without force reports the fields that other managers would lose.
+        response = client.apply(path, desired, dry_run=True, force=False)
     except ApiError as error:
-        if not error.conflict_fields:
+        if not error.field_conflicts:
             raise
-        takes_over = [
-            Takeover(one.manager, one.field)
-            for one in error.conflict_fields
-            # Nobody loses what was never anybody's.
-            if one.manager != UNKNOWN_OWNER and not any(_is_with(one, entry) for entry in absorbed)
+        takeovers = [
+            FieldTakeover(conflict.manager, conflict.field)
+            for conflict in error.field_conflicts
+            if conflict.manager != BEFORE_FIRST_APPLY_MANAGER
+            and not any(_is_conflict_with(conflict, entry) for entry in migrated)
         ]
-        response = client.apply(path, body, dry_run=True, force=True)
-    return DryRun(response.body, response.status == 201, takes_over, list(response.warnings))
+        response = client.apply(path, desired, dry_run=True, force=True)
+    return DryRunResult(response.body, response.status == 201, takeovers, list(response.warnings))
 
 
-def _is_with(conflict: FieldConflict, entry: Entry) -> bool:
-    # Of a manager that applies, the server tells no version.
+def _is_conflict_with(conflict: FieldConflict, entry: ManagedFieldsEntry) -> bool:
+    # The API server reports the API version only for `Update` entries.
     version = entry.api_version if entry.operation == "Update" else ""
     return (conflict.manager, conflict.subresource, conflict.version) == (entry.manager, entry.subresource, version)
 
 
-def _emptying(client: Client, path: str, body: Manifest, emptied: list[Path]) -> DryRun:
-    """A field whose content goes, while the field itself stays as an empty one.
+def _predict_emptied_fields(client: Client, path: str, desired: Manifest, emptied: list[FieldPath]) -> DryRunResult:
+    """Predict an apply that changes populated fields to empty ones, which can require two applies.
 
-    Server-side apply removes such a field at first, and only the same apply once more puts the empty one there; of
-    custom resources it refuses the change for good, with "must be of type object: null" (both observed).
+    The first apply removes such a field, and a second apply adds the empty value. For custom resources, the API server
+    rejects the direct change with "must be of type object: null", so the first apply must omit the field.
     """
     try:
-        made = _applied(client, path, body)
+        result = _predict_apply(client, path, desired)
     except ApiError as error:
-        if not error.is_bad_manifest:
+        if not error.is_invalid_manifest:
             raise
-        first = without_fields(body, reversed(emptied))
+        intermediate = without_fields(desired, reversed(emptied))
         try:
-            made = _applied(client, path, first)
+            result = _predict_apply(client, path, intermediate)
         except ApiError:
             raise error from None
-        if not _missing(made.predicted, body, emptied):
+        if not _find_missing(result.predicted, desired, emptied):
             raise
-        made.first = first
-        _update(client, path, made, _with_empties(made.predicted, body, emptied))
-        return made
-    if missing := _missing(made.predicted, body, emptied):
-        removed = made.predicted
-        _update(client, path, made, _with_empties(removed, body, emptied))
-        if len(_missing(made.predicted, body, emptied)) == len(missing):
-            # Of most kinds the server keeps no empty fields.
-            made.predicted = removed
+        result.intermediate = intermediate
+        _refine_prediction(client, path, result, _add_empty_fields(result.predicted, desired, emptied))
+        return result
+    if missing := _find_missing(result.predicted, desired, emptied):
+        after_first_apply = result.predicted
+        _refine_prediction(client, path, result, _add_empty_fields(after_first_apply, desired, emptied))
+        if len(_find_missing(result.predicted, desired, emptied)) == len(missing):
+            # The API server drops empty fields for most kinds, so a second apply would change nothing.
+            result.predicted = after_first_apply
         else:
-            made.first = body
-    return made
+            result.intermediate = desired
+    return result
 
 
-def _absorbing(client: Client, path: str, body: Manifest, emptied: list[Path], absorbed: list[Entry]) -> DryRun:
-    """An apply just after former tools' fields became ours, which can't be dry-run together."""
-    made = _applied(client, path, body, absorbed)
-    applied = made.predicted
-    rest, removed = without_absorbed(applied, body, absorbed)
+def _predict_migration(
+    client: Client, path: str, desired: Manifest, emptied: list[FieldPath], migrated: list[ManagedFieldsEntry]
+) -> DryRunResult:
+    """Predict an apply that follows a migration of field ownership. One dry run cannot include both steps."""
+    result = _predict_apply(client, path, desired, migrated)
+    applied = result.predicted
+    remaining, removed = remove_migrated_fields(applied, desired, migrated)
     if emptied:
-        first = without_fields(body, reversed(emptied))
+        intermediate = without_fields(desired, reversed(emptied))
         with suppress(ApiError):
-            client.apply(path, first, dry_run=True, force=True)
-            made.first = first
-    filled = _with_empties(rest, body, emptied)
-    if filled is not applied:
-        _update(client, path, made, filled)
-    made.removes = not_restored(removed, [entry.fields for entry in absorbed], applied, made.predicted)
-    return made
+            client.apply(path, intermediate, dry_run=True, force=True)
+            result.intermediate = intermediate
+    expected = _add_empty_fields(remaining, desired, emptied)
+    if expected is not applied:
+        _refine_prediction(client, path, result, expected)
+    trees = [entry.fields for entry in migrated]
+    result.removed_fields = find_unrestored_fields(removed, trees, applied, result.predicted)
+    return result
 
 
-def _clearing(
-    client: Client,
-    path: str,
-    body: Manifest,
-    live: Manifest,
-    absorbed: list[Entry],
-    leftovers: list[Path],
-    refusal: ApiError,
-) -> DryRun:
-    """An apply just after fields that are in its way became ours, which can't be dry-run together.
-
-    All else is dry-run with what is around them as it is; then the server is asked about the whole.
-    """
-    made = _asked(client, path, with_leftovers(body, live, leftovers), live, absorbed)
-    try:
-        _update(client, path, made, without_leftovers(made.predicted, body, leftovers))
-    except ApiError:
-        raise refusal from None
-    made.clears = leftovers
-    made.takes_over += owners_of_leftovers(live, leftovers)
-    return made
-
-
-def _as_update(client: Client, path: str, body: Manifest, live: Manifest, absorbed: list[Entry]) -> DryRun:
-    """What an apply would do, as an update: our fields that the source lacks go, those that it has are laid over."""
-    ours = [*(entry for entry in entries_of(live) if _is_own(entry)), *absorbed]
-    others = [entry for entry in entries_of(live) if entry not in ours]
-    kept = [*(entry.fields for entry in others), *(within(entry.fields, body) for entry in ours)]
-    rest, removed = without(overlaid(live, body), [entry.fields for entry in ours], kept)
-    takes_over = [
-        Takeover(entry.manager, name)
+def _predict_as_update(
+    client: Client, path: str, desired: Manifest, live: Manifest, migrated: list[ManagedFieldsEntry]
+) -> DryRunResult:
+    """Emulate an apply with an update: merge the desired object and remove the omitted fields that we own."""
+    entries = get_managed_fields(live)
+    own = [*(entry for entry in entries if entry.is_ours), *migrated]
+    others = [entry for entry in entries if entry not in own]
+    own_trees = [entry.fields for entry in own]
+    retained = [*(entry.fields for entry in others), *(filter_present_fields(tree, desired) for tree in own_trees)]
+    remaining, removed = remove_owned_fields(merge_into_live(live, desired), own_trees, retained)
+    takeovers = [
+        FieldTakeover(entry.manager, name)
         for entry in others
-        if entry.manager != UNKNOWN_OWNER
-        for (name, wanted), there in values_in_both(entry.fields, body, live)
-        if wanted != there
+        if entry.manager != BEFORE_FIRST_APPLY_MANAGER
+        for (name, desired_value), live_value in pair_owned_values(entry.fields, desired, live)
+        if desired_value != live_value
     ]
-    made = DryRun(live, False, takes_over, [])
-    _update(client, path, made, rest)
-    if absorbed:
-        made.removes = not_restored(removed, [entry.fields for entry in ours], live, made.predicted)
-    return made
+    result = DryRunResult(live, False, takeovers, [])
+    _refine_prediction(client, path, result, remaining)
+    if migrated:
+        result.removed_fields = find_unrestored_fields(removed, own_trees, live, result.predicted)
+    return result
 
 
-def _is_own(entry: Entry) -> bool:
-    return (entry.manager, entry.operation, entry.subresource) == (FIELD_MANAGER, "Apply", "")
+def _find_missing(manifest: Manifest, desired: Manifest, paths: list[FieldPath]) -> list[tuple[FieldPath, FieldPath]]:
+    """Return the fields that the manifest lacks, as pairs of the desired path and the path in the manifest."""
+    pairs = ((path, find_live_path(manifest, desired, path)) for path in paths)
+    return [(path, target) for path, target in pairs if target is not None and get_field(manifest, target) is MISSING]
 
 
-def _missing(manifest: Manifest, body: Manifest, paths: list[Path]) -> list[tuple[Path, Path]]:
-    """Paths of fields that the manifest lacks, each with the place where it would be."""
-    places = ((path, place_in(manifest, body, path)) for path in paths)
-    return [(path, place) for path, place in places if place is not None and value_at(manifest, place) is NOTHING]
-
-
-def _with_empties(manifest: Manifest, body: Manifest, emptied: list[Path]) -> Manifest:
-    for path, place in _missing(manifest, body, emptied):
-        manifest = with_value(manifest, place, value_at(body, path))
+def _add_empty_fields(manifest: Manifest, desired: Manifest, emptied: list[FieldPath]) -> Manifest:
+    for path, target in _find_missing(manifest, desired, emptied):
+        manifest = with_field(manifest, target, get_field(desired, path))
     return manifest
 
 
-def _update(client: Client, path: str, made: DryRun, manifest: Manifest) -> None:
-    """Predict what a dry-run update makes of it: with the server's defaults, which an apply would get as well."""
+def _refine_prediction(client: Client, path: str, result: DryRunResult, manifest: Manifest) -> None:
+    """Set `result.predicted` from a dry-run update, which validates the manifest and adds server defaults."""
     metadata = {name: value for name, value in manifest["metadata"].items() if name != "managedFields"}
     query = {"dryRun": "All", "fieldManager": FIELD_MANAGER}
     try:
-        reply: Manifest = client.put(path, {**manifest, "metadata": metadata}, query=query).body
+        updated: Manifest = client.put(path, {**manifest, "metadata": metadata}, query=query).body
     except ApiError as error:
-        if not error.forbidden:
+        if not error.is_forbidden:
             raise
-        made.predicted, made.uncertain = manifest, f"not all that it changes could be checked: {error.message}"
+        result.predicted, result.unverified_reason = manifest, f"cannot verify all changes: {error.message}"
         return
-    kept = {name: manifest["metadata"].get(name) for name in ("resourceVersion", "managedFields")}
-    made.predicted = {**reply, "metadata": {**reply["metadata"], **kept}}
+    preserved = {name: manifest["metadata"].get(name) for name in ("resourceVersion", "managedFields")}
+    result.predicted = {**updated, "metadata": {**updated["metadata"], **preserved}}
 
 
-# Whether the server would take an object as a new one, asked while another object still has its name.
-
-
-_NAMED_BY_CONTENT: frozenset[GroupKind] = frozenset(
-    {
-        ("apiextensions.k8s.io", "CustomResourceDefinition"),
-        API_SERVICE,
-    }
-)
-"""Kinds whose name follows from what is in them, so that there is no other one to ask with."""
-
-_TAKEN = ("already allocated", "exceeded quota")
-"""What the server says of something that only the old object takes up: an address, a port, a share of a quota."""
-
-
-@dataclass(frozen=True, slots=True)
-class Rehearsal:
-    """What the object would be; ``unproven`` says why the server could not tell, empty when it could."""
-
-    predicted: Manifest
-    warnings: list[str] = field(default_factory=list)
-    unproven: str = ""
-
-
-def rehearse(client: Client, path: str, body: Manifest, kind: GroupKind) -> Rehearsal:
-    """Create the object in a dry run under another name.
-
-    :param path: where the server has the object itself.
-    :raises ApiError: it refuses the object, under its own name in the message, or could not be asked.
-    """
-    if kind in _NAMED_BY_CONTENT:
-        return Rehearsal(body, unproven="objects of its kind can't be checked under another name")
-    collection, _, name = path.rpartition("/")
-    other = f"{name[:40].rstrip('.-')}-{secrets.token_hex(4)}"
-    renamed = {**body, "metadata": {**body["metadata"], "name": other}}
-    try:
-        response = client.apply(f"{collection}/{other}", renamed, dry_run=True)
-    except ApiError as error:
-        error.message = error.message.replace(other, name)
-        if any(text in error.text for text in _TAKEN):
-            return Rehearsal(body, unproven=f"the old object is in the way of a full check: {error.message}")
-        raise
-    predicted: Manifest = without_invented(_renamed(response.body, other, name), body, None)
-    return Rehearsal(predicted, list(response.warnings))
-
-
-def _renamed(value: Any, other: str, name: str) -> Any:
-    """Some kinds repeat their name elsewhere, such as a Job in the labels of its pods."""
+def _replace_name(value: Any, old: str, new: str) -> Any:
+    """Replace the name in every field, because some kinds repeat it. A Job copies its name to its pod labels."""
     if isinstance(value, dict):
-        return {key: _renamed(one, other, name) for key, one in value.items()}
+        return {key: _replace_name(item, old, new) for key, item in value.items()}
     if isinstance(value, list):
-        return [_renamed(one, other, name) for one in value]
-    return name if value == other else value
+        return [_replace_name(item, old, new) for item in value]
+    return new if value == old else value

@@ -1,8 +1,4 @@
-"""Who owns what in an object, read from its ``managedFields``; and the hashes that prove an object unchanged.
-
-The obvious rule (our entry's fields alone) calls changed objects unchanged, as a real API server shows. So our entry's
-time counts, and the values of the labels and annotations that it owns.
-"""
+"""Find our `managedFields` entry, fingerprint live objects, and describe changes of field ownership."""
 
 from __future__ import annotations
 
@@ -11,57 +7,16 @@ from typing import Any
 
 from ...common.codec import canonical_json, keyed_hash
 from ...common.names import FIELD_MANAGER
+from ...common.reasons import Code, Reason
 from ..manifest.objects import Manifest
+from .managed_fields import ManagedFieldsEntry
 
 _AGGREGATOR = "clusterrole-aggregation-controller"
 
 
-def own_entry(metadata: dict[str, Any]) -> dict[str, Any] | None:
-    """Our server-side apply entry; entries of subresources and of plain updates in our name are others."""
-    for entry in metadata.get("managedFields") or []:
-        if entry.get("manager") == FIELD_MANAGER and entry.get("operation") == "Apply" and not entry.get("subresource"):
-            return dict(entry)
-    return None
-
-
-def new_own_entry(api_version: str, fields: dict[str, Any]) -> dict[str, Any]:
-    """Our server-side apply entry as the server would write it, but for its time.
-
-    :param fields: ``fieldsV1``.
-    """
-    common = {"manager": FIELD_MANAGER, "operation": "Apply", "apiVersion": api_version}
-    return {**common, "fieldsType": "FieldsV1", "fieldsV1": fields}
-
-
-def fingerprint(key: bytes, manifest: Manifest) -> str:
-    """Keyed hash of a live object without what moves by itself: status, resourceVersion, generation, entry times.
-
-    The rules of an aggregated ClusterRole do, too: a controller writes them whenever a role that it gathers changes,
-    and those come with the same add-on.
-    """
-    gathered = manifest.get("kind") == "ClusterRole" and bool(manifest.get("aggregationRule"))
-    metadata = {
-        name: value for name, value in manifest["metadata"].items() if name not in ("resourceVersion", "generation")
-    }
-    entries = [entry for entry in metadata.get("managedFields") or [] if not entry.get("subresource")]
-    if gathered:
-        entries = [entry for entry in entries if entry.get("manager") != _AGGREGATOR]
-    # The server sorts the entries by their times.
-    metadata["managedFields"] = sorted(filter(None, map(_lasting, entries)), key=canonical_json)
-    moving = ("status", "metadata", "rules") if gathered else ("status", "metadata")
-    rest = {name: value for name, value in manifest.items() if name not in moving}
-    return keyed_hash(key, [metadata, rest])
-
-
-def _lasting(entry: dict[str, Any]) -> dict[str, Any] | None:
-    """An entry without its time and the status, which is a field like others where a kind has no such subresource."""
-    fields = entry.get("fieldsV1") or {}
-    return None if fields.keys() == {"f:status"} else {**entry, "fieldsV1": {**fields, "f:status": None}, "time": None}
-
-
 @dataclass(frozen=True, slots=True)
-class Takeover:
-    """A field that another manager owns and that applying takes from it."""
+class FieldTakeover:
+    """A field that an apply takes from another field manager."""
 
     manager: str
     field: str
@@ -69,42 +24,77 @@ class Takeover:
 
 @dataclass(frozen=True, slots=True)
 class SharedField:
-    """A field that another manager owns as well, with the same value: who changes it has to take it from the other."""
+    """A field that another manager also owns. Changing it later causes an ownership conflict."""
 
     manager: str
     field: str
 
 
 @dataclass(frozen=True, slots=True)
-class Repair:
-    """An entry of an object's managed fields that is put right just before the apply.
+class ManagedFieldsRepair:
+    """A `managedFields` entry that must be fixed before the apply.
 
-    ``api_version`` is one that the object's kind does not have any more, empty for fields whose owner was lost.
+    `api_version` is the entry's version, which is no longer served. It is empty if the fields' manager is unknown.
     """
 
     manager: str
     api_version: str = ""
 
     @property
-    def title(self) -> str:
+    def description(self) -> str:
+        """A description of the repaired entry, for previews."""
         if self.api_version:
-            return f"the ownership of {self.manager}: its kind has no version {self.api_version} any more"
-        return "lost ownership: what the source states becomes the add-on's, what it does not have stays nobody's"
-
-
-MADE_UP = "made up by the chart"
-"""Why a field stays that is another one in every render."""
+            return f"the managedFields entry of {self.manager}, because {self.api_version} is no longer served"
+        return "lost field ownership: the add-on takes the fields in the source, and other fields stay unowned"
 
 
 @dataclass(frozen=True, slots=True)
-class YieldedField:
-    """A field of the source that stays as it is in the cluster; ``manager`` is who keeps it, empty if nobody does."""
+class IgnoredField:
+    """A field of the source that keeps its live value. `manager` is its field manager, or empty if it has none."""
 
     field: str
     manager: str
-    reason: str
+    reason: Reason
 
     @property
-    def notable(self) -> bool:
-        """Whether an object is worth telling of for this alone: what is made up always differs."""
-        return self.reason != MADE_UP
+    def is_reportable(self) -> bool:
+        """False for generated values, which differ in every render."""
+        return self.reason.code is not Code.GENERATED_VALUE
+
+
+def find_own_apply_entry(metadata: dict[str, Any]) -> dict[str, Any] | None:
+    """Return a shallow copy of our server-side apply entry, or None."""
+    entries = metadata.get("managedFields") or []
+    return next((dict(entry) for entry in entries if ManagedFieldsEntry.from_dict(entry).is_ours), None)
+
+
+def build_own_apply_entry(api_version: str, fields: dict[str, Any]) -> dict[str, Any]:
+    """Build our server-side apply entry, without a time. `fields` is its `fieldsV1`."""
+    common = {"manager": FIELD_MANAGER, "operation": "Apply", "apiVersion": api_version}
+    return {**common, "fieldsType": "FieldsV1", "fieldsV1": fields}
+
+
+def compute_fingerprint(key: bytes, manifest: Manifest) -> str:
+    """Return a keyed hash of a live object without its status, resourceVersion, generation and entry times.
+
+    The rules of an aggregated ClusterRole are also excluded. A controller rewrites those rules whenever the add-on
+    applies one of the aggregated roles.
+    """
+    is_aggregated = manifest.get("kind") == "ClusterRole" and bool(manifest.get("aggregationRule"))
+    metadata = {
+        name: value for name, value in manifest["metadata"].items() if name not in ("resourceVersion", "generation")
+    }
+    entries = [entry for entry in metadata.get("managedFields") or [] if not entry.get("subresource")]
+    if is_aggregated:
+        entries = [entry for entry in entries if entry.get("manager") != _AGGREGATOR]
+    # The API server sorts the entries by time.
+    metadata["managedFields"] = sorted(filter(None, map(_without_volatile_fields, entries)), key=canonical_json)
+    excluded = ("status", "metadata", "rules") if is_aggregated else ("status", "metadata")
+    rest = {name: value for name, value in manifest.items() if name not in excluded}
+    return keyed_hash(key, [metadata, rest])
+
+
+def _without_volatile_fields(entry: dict[str, Any]) -> dict[str, Any] | None:
+    """Drop the time and `status`, which is an ordinary field for kinds without a status subresource."""
+    fields = entry.get("fieldsV1") or {}
+    return None if fields.keys() == {"f:status"} else {**entry, "fieldsV1": {**fields, "f:status": None}, "time": None}

@@ -1,4 +1,4 @@
-"""Rewrites who owns which fields of an object, and nothing else: guarded, and safe to repeat."""
+"""Replace the `managedFields` of an object with an idempotent, conditional patch."""
 
 from __future__ import annotations
 
@@ -11,35 +11,37 @@ from ..api.errors import ApiError
 from ..manifest.objects import Manifest
 
 
-def patch_ownership(client: Client, path: str, live: Manifest, entries: list[dict[str, Any]]) -> Manifest:
-    """Give an object these ``managedFields``; the object as it is then.
+def patch_managed_fields(client: Client, path: str, live: Manifest, entries: list[dict[str, Any]]) -> Manifest:
+    """Set `managedFields` to these entries and return the updated object.
 
-    :param live: the object as it was read; one that moved since then is left alone.
-    :raises ApiError: it moved (``precondition_failed``), or the server refuses.
+    Raises:
+        ApiError: The object changed after `live` was read, or the API server rejected the patch.
     """
     patch = [
         {"op": "add", "path": "/metadata/managedFields", "value": entries},
         {"op": "replace", "path": "/metadata/resourceVersion", "value": live["metadata"]["resourceVersion"]},
     ]
     try:
-        reply: Manifest = client.patch(path, patch, content_type=JSON_PATCH, query={"fieldManager": FIELD_MANAGER}).body
+        result: Manifest = client.patch(
+            path, patch, content_type=JSON_PATCH, query={"fieldManager": FIELD_MANAGER}
+        ).body
     except ApiError as error:
-        wanted = {**live, "metadata": {**live["metadata"], "managedFields": entries}}
-        found = client.find(path) if error.precondition_failed else None
-        if found is None or _content(found) != _content(wanted):
+        expected = {**live, "metadata": {**live["metadata"], "managedFields": entries}}
+        current = client.get_or_none(path) if error.is_precondition_failed else None
+        if current is None or _get_stable_content(current) != _get_stable_content(expected):
             raise
-        # A patch that was repeated, as its answer was lost, finds its own work done.
-        return found
-    return reply
+        # The first attempt succeeded but its response was lost, so the retry failed the precondition.
+        return current
+    return result
 
 
-def _content(manifest: Manifest) -> list[Any]:
-    """An object without what moves when it is written."""
+def _get_stable_content(manifest: Manifest) -> list[Any]:
+    """Return the content for comparison, without status and the fields that change on every write."""
     metadata = {name: value for name, value in manifest["metadata"].items() if name != "resourceVersion"}
     entries = [
-        json.dumps({name: value for name, value in one.items() if name != "time"}, sort_keys=True)
-        for one in metadata.pop("managedFields", None) or []
-        if not one.get("subresource")
+        json.dumps({name: value for name, value in entry.items() if name != "time"}, sort_keys=True)
+        for entry in metadata.pop("managedFields", None) or []
+        if not entry.get("subresource")
     ]
-    rest = {name: value for name, value in manifest.items() if name not in ("metadata", "status")}
-    return [metadata, rest, sorted(entries)]
+    content = {name: value for name, value in manifest.items() if name not in ("metadata", "status")}
+    return [metadata, content, sorted(entries)]

@@ -1,108 +1,101 @@
-"""What an apply will make of an object, where the server's own prediction is missing or made up."""
+"""Predict the result of an apply when a dry run is not possible or returns generated values."""
 
 from __future__ import annotations
 
 import re
 from typing import Any
 
-from ..manifest.fieldpath import key_of
-from ..manifest.objects import Manifest, list_of, mapping_of, mappings_of
+from ..manifest.fieldpath import get_list_item_key
+from ..manifest.objects import Manifest, as_dict, as_dict_list, as_list
 
 _TOKEN_VOLUME = re.compile(r"kube-api-access-[a-z0-9]{5}")
 _PORT_KEYS = ("port", "protocol")
 _UID_LABELS = frozenset({"batch.kubernetes.io/controller-uid", "controller-uid"})
 
 
-def overlaid(live: Manifest, body: Manifest) -> Manifest:
-    """The live object with the body laid over it: mappings are merged, everything else is what the body says.
+def merge_into_live(live: Manifest, desired: Manifest) -> Manifest:
+    """Merge the desired object into a copy of the live object. Maps are merged, and all other values are replaced.
 
-    Server-side apply does this for custom resources whose schema names no list keys. What would be removed because the
-    body left it out is not predicted.
+    This matches server-side apply for custom resources without list keys, except that no fields are removed.
     """
-    merged: Manifest = _merged(live, body)
+    merged = dict(live)
+    for field, value in desired.items():
+        are_maps = isinstance(live.get(field), dict) and isinstance(value, dict)
+        merged[field] = merge_into_live(live[field], value) if are_maps else value
     return merged
 
 
-def _merged(live: Any, body: Any) -> Any:
-    if not (isinstance(live, dict) and isinstance(body, dict)):
-        return body
-    return {**live, **{field: _merged(live.get(field), value) for field, value in body.items()}}
+def strip_server_generated_values(predicted: Manifest, desired: Manifest, live: Manifest | None) -> Manifest:
+    """Remove the values that the API server generates differently for a dry run and for the real write.
 
-
-def without_invented(predicted: Manifest, body: Manifest, live: Manifest | None) -> Manifest:
-    """A predicted object without what the server makes up in a dry run, to make up something else later (observed).
-
-    These are addresses and ports of a Service, the uid in the selector and labels of a new Job, and the volume with the
-    token of a new Pod, whose name is random. A field without content (``clusterIP: ""``, ``nodePort: 0``) asks for one.
+    These are the IP addresses and node ports of a Service, the UID in the selector and labels of a new Job, and the
+    token volume of a new Pod. An empty value such as `clusterIP: ""` or `nodePort: 0` also requests a generated value.
     """
     match predicted.get("apiVersion"), predicted.get("kind"):
         case "v1", "Service":
-            return {**predicted, "spec": _service_spec(predicted, body, live or {})}
+            return {**predicted, "spec": _strip_service_allocations(predicted, desired, live or {})}
         case "v1", "Pod" if live is None:
-            spec = _without_token(mapping_of(predicted.get("spec")), mapping_of(body.get("spec")))
+            spec = _strip_token_volume(as_dict(predicted.get("spec")), as_dict(desired.get("spec")))
             return {**predicted, "spec": spec}
         case "batch/v1", "Job" if live is None:
-            return _without_uids(predicted, body)
+            return _strip_job_uids(predicted, desired)
     return predicted
 
 
-def _service_spec(predicted: Manifest, body: Manifest, live: Manifest) -> dict[str, Any]:
-    spec = dict(mapping_of(predicted.get("spec")))
-    sources = [mapping_of(body.get("spec")), mapping_of(live.get("spec"))]
+def _strip_service_allocations(predicted: Manifest, desired: Manifest, live: Manifest) -> dict[str, Any]:
+    spec = dict(as_dict(predicted.get("spec")))
+    sources = [as_dict(desired.get("spec")), as_dict(live.get("spec"))]
     if not any(source.get("healthCheckNodePort") for source in sources):
         spec.pop("healthCheckNodePort", None)
-    # Whoever names the one address names the first of the many, and the reverse.
-    known = [address for source in sources for address in (source.get("clusterIP"), *list_of(source.get("clusterIPs")))]
-    if spec.get("clusterIP") not in known:
+    # `clusterIP` is the first item of `clusterIPs`, so setting either field determines the other.
+    known_ips = [ip for source in sources for ip in (source.get("clusterIP"), *as_list(source.get("clusterIPs")))]
+    if spec.get("clusterIP") not in known_ips:
         spec.pop("clusterIP", None)
-    addresses = [address for address in list_of(spec.pop("clusterIPs", None)) if address in known]
-    if addresses:
-        spec["clusterIPs"] = addresses
-    given = (port for source in sources for port in mappings_of(source.get("ports")) if port.get("nodePort"))
-    known_ports = {key_of(_PORT_KEYS, port) for port in given}
+    if ips := [ip for ip in as_list(spec.pop("clusterIPs", None)) if ip in known_ips]:
+        spec["clusterIPs"] = ips
+    fixed_ports = (port for source in sources for port in as_dict_list(source.get("ports")) if port.get("nodePort"))
+    fixed_keys = {get_list_item_key(_PORT_KEYS, port) for port in fixed_ports}
     if "ports" in spec:
         spec["ports"] = [
             port
-            if key_of(_PORT_KEYS, port) in known_ports
+            if get_list_item_key(_PORT_KEYS, port) in fixed_keys
             else {name: value for name, value in port.items() if name != "nodePort"}
-            for port in mappings_of(spec["ports"])
+            for port in as_dict_list(spec["ports"])
         ]
     return spec
 
 
-def _without_token(spec: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
-    stated = {volume.get("name") for volume in mappings_of(given.get("volumes"))}
-    made_up = {
+def _strip_token_volume(spec: dict[str, Any], desired_spec: dict[str, Any]) -> dict[str, Any]:
+    declared = {volume.get("name") for volume in as_dict_list(desired_spec.get("volumes"))}
+    generated = {
         volume.get("name")
-        for volume in mappings_of(spec.get("volumes"))
-        if volume.get("name") not in stated and _TOKEN_VOLUME.fullmatch(str(volume.get("name")))
+        for volume in as_dict_list(spec.get("volumes"))
+        if volume.get("name") not in declared and _TOKEN_VOLUME.fullmatch(str(volume.get("name")))
     }
-    spec = _without_named(spec, "volumes", made_up)
-    for part in ("containers", "initContainers"):
-        if part in spec:
-            spec[part] = [_without_named(one, "volumeMounts", made_up) for one in mappings_of(spec[part])]
+    spec = _drop_named_items(spec, "volumes", generated)
+    for field in ("containers", "initContainers"):
+        if field in spec:
+            spec[field] = [_drop_named_items(item, "volumeMounts", generated) for item in as_dict_list(spec[field])]
     return spec
 
 
-def _without_named(holder: dict[str, Any], field: str, names: set[Any]) -> dict[str, Any]:
-    """A copy; a list that has no other items goes."""
-    left = [item for item in mappings_of(holder.get(field)) if item.get("name") not in names]
-    rest = {name: value for name, value in holder.items() if name != field}
-    return {**rest, field: left} if left else rest
+def _drop_named_items(parent: dict[str, Any], field: str, names: set[Any]) -> dict[str, Any]:
+    items = [item for item in as_dict_list(parent.get(field)) if item.get("name") not in names]
+    siblings = {name: value for name, value in parent.items() if name != field}
+    return {**siblings, field: items} if items else siblings
 
 
-def _without_uids(predicted: Manifest, body: Manifest) -> Manifest:
-    if mapping_of(body.get("spec")).get("manualSelector"):
+def _strip_job_uids(predicted: Manifest, desired: Manifest) -> Manifest:
+    if as_dict(desired.get("spec")).get("manualSelector"):
         return predicted
-    spec = dict(mapping_of(predicted.get("spec")))
+    spec = dict(as_dict(predicted.get("spec")))
     spec.pop("selector", None)
-    spec["template"] = _without_uid_labels(mapping_of(spec.get("template")))
-    # The server copies the labels of the template to a Job that has none.
-    return {**_without_uid_labels(predicted), "spec": spec}
+    spec["template"] = _strip_uid_labels(as_dict(spec.get("template")))
+    # The API server copies the template labels to a Job that has no labels.
+    return {**_strip_uid_labels(predicted), "spec": spec}
 
 
-def _without_uid_labels(holder: dict[str, Any]) -> dict[str, Any]:
-    metadata = dict(mapping_of(holder.get("metadata")))
-    given = mapping_of(metadata.pop("labels", None))
-    labels = {name: value for name, value in given.items() if name not in _UID_LABELS}
-    return {**holder, "metadata": {**metadata, "labels": labels} if labels else metadata}
+def _strip_uid_labels(parent: dict[str, Any]) -> dict[str, Any]:
+    metadata = dict(as_dict(parent.get("metadata")))
+    labels = {name: value for name, value in as_dict(metadata.pop("labels", None)).items() if name not in _UID_LABELS}
+    return {**parent, "metadata": {**metadata, "labels": labels} if labels else metadata}

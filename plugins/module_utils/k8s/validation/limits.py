@@ -1,7 +1,7 @@
-"""What is wrong with an object in ways that the API server's dry run does not tell, or tells badly.
+"""Find errors that a server-side dry run misses or reports poorly.
 
-Sizes that only the storage refuses, entries that stand twice where server-side apply needs them once (a 500 from the
-server, though every other way of creating the object takes them), and ports that two Services of one add-on want.
+A dry run does not check the etcd size limit or conflicts between Services of the same add-on. For duplicate list
+entries, server-side apply returns only an HTTP 500 error, although a create request accepts the duplicates.
 """
 
 from __future__ import annotations
@@ -12,34 +12,32 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from ...common.text import shortened
-from ..manifest import fieldpath as list_keys
-from ..manifest.kinds import WEBHOOK_CONFIGURATIONS
-from ..manifest.objects import Manifest, ObjectKey, key_of, list_of, mapping_of, mappings_of, split_api_version
-from ..manifest.workloads import CONTAINERS, pod_path, pod_spec
+from ...common.text import truncate
+from ..manifest.fieldpath import get_list_item_key
+from ..manifest.kinds import WEBHOOK_CONFIGURATION_KINDS
+from ..manifest.objects import Manifest, ObjectKey, as_dict, as_dict_list, as_list, get_object_key, split_api_version
+from ..manifest.workloads import CONTAINER_FIELDS, get_pod_spec, get_pod_spec_path
 
 _KIB = 1024
 
-MOST_STORED = 1536 * _KIB
-"""Bytes of an object: the limit of etcd. Above it a dry run is fine and the write is refused with a 500 (observed)."""
+MAX_OBJECT_BYTES = 1536 * _KIB
+"""The etcd size limit. A larger object passes the dry run, and the write then fails with HTTP 500."""
 
-MOST_SENT = 3072 * _KIB
-"""Bytes of a request (``limit is 3145728``, observed)."""
+MAX_REQUEST_BYTES = 3072 * _KIB
+"""The API server's size limit for a request body."""
 
-MOST_DATA = 1024 * _KIB
-"""Bytes in all values of a ConfigMap or Secret, decoded (``MaxSecretSize``)."""
+MAX_DATA_BYTES = 1024 * _KIB
+"""The limit for the total decoded size of the values in a ConfigMap or Secret (`MaxSecretSize`)."""
 
-MOST_ANNOTATIONS = 256 * _KIB
-"""Bytes in all annotations, names included (``TotalAnnotationSizeLimitB``)."""
+MAX_ANNOTATIONS_BYTES = 256 * _KIB
+"""The limit for the total size of annotation keys and values (`TotalAnnotationSizeLimitB`)."""
 
-_LONGEST_NAME = 120
-"""Characters of a name in a message; a mount path or a finalizer may have thousands."""
+_MAX_NAME_LENGTH = 120
 
-# Keys of the lists that server-side apply merges item by item: ``x-kubernetes-list-map-keys`` of Kubernetes 1.37,
-# without those of status.
-_Keys = tuple[str, ...]
-_NAME: _Keys = ("name",)
-_POD_LISTS: dict[str, _Keys] = {
+# The `x-kubernetes-list-map-keys` of Kubernetes 1.37, excluding lists in `status`.
+_ListKeys = tuple[str, ...]
+_NAME: _ListKeys = ("name",)
+_POD_LISTS: dict[str, _ListKeys] = {
     "containers": _NAME,
     "ephemeralContainers": _NAME,
     "hostAliases": ("ip",),
@@ -50,135 +48,124 @@ _POD_LISTS: dict[str, _Keys] = {
     "topologySpreadConstraints": ("topologyKey", "whenUnsatisfiable"),
     "volumes": _NAME,
 }
-_CONTAINER_LISTS: dict[str, _Keys] = {
+_CONTAINER_LISTS: dict[str, _ListKeys] = {
     "env": _NAME,
     "ports": ("containerPort", "protocol"),
     "volumeDevices": ("devicePath",),
     "volumeMounts": ("mountPath",),
 }
-_POLICIES = ("MutatingAdmissionPolicy", "ValidatingAdmissionPolicy")
 
 
-def object_faults(manifest: Manifest) -> list[str]:
-    """Each in one line, with the place; names of entries are told, values are not."""
-    return [*_sizes(manifest), *_twice(manifest)]
+def find_object_errors(manifest: Manifest) -> list[str]:
+    """Return one message per exceeded size limit or duplicate list entry. Messages contain keys but not values."""
+    return [*_check_sizes(manifest), *_check_duplicates(manifest)]
 
 
-def bundle_faults(manifests: Iterable[Manifest]) -> dict[ObjectKey, list[str]]:
-    """What objects of one add-on can't have both, for each of the objects that are concerned.
-
-    The server's dry run of each sees nothing of the other: ports that are taken on every node, and fixed addresses.
-    """
-    users: dict[tuple[str, str], dict[ObjectKey, str]] = {}
+def find_service_conflicts(manifests: Iterable[Manifest]) -> dict[ObjectKey, list[str]]:
+    """Return error messages for each Service that requests the same node port or cluster IP as another Service."""
+    requests: dict[str, dict[ObjectKey, str]] = {}
     for manifest in manifests:
         if (manifest["apiVersion"], manifest["kind"]) == ("v1", "Service"):
-            for place, what, value in _taken_by(manifest):
-                users.setdefault((what, value), {}).setdefault(key_of(manifest), place)
-    faults: dict[ObjectKey, list[str]] = {}
-    for (what, value), places in users.items():
-        first, *more = places
-        for key, place in places.items() if more else ():
-            # One of them is enough to find it; all would be as many messages as there are pairs.
-            other = more[0] if key == first else first
-            rest = f" and {len(more) - 1} more" if len(more) > 1 else ""
-            faults.setdefault(key, []).append(
-                f"{place}: {what} {_name(value)} is also that of {other}{rest}, change one"
-            )
-    return faults
+            for path, allocation in _list_allocations(manifest):
+                requests.setdefault(allocation, {}).setdefault(get_object_key(manifest), path)
+    errors: dict[ObjectKey, list[str]] = {}
+    for allocation, paths in requests.items():
+        first, *others = paths
+        # Name only one other Service, so that the output does not grow quadratically.
+        more = f" and {len(others) - 1} more" if len(others) > 1 else ""
+        for key, path in paths.items() if others else ():
+            other = others[0] if key == first else first
+            errors.setdefault(key, []).append(f"{path}: {allocation} is also used by {other}{more}")
+    return errors
 
 
-def _taken_by(service: Manifest) -> Iterator[tuple[str, str, str]]:
-    """Field, what it takes, and which one. A port is taken for all protocols at once (observed)."""
-    spec = mapping_of(service.get("spec"))
+def _list_allocations(service: Manifest) -> Iterator[tuple[str, str]]:
+    """Yield the field path and description of each fixed node port and IP. Node ports conflict across protocols."""
+    spec = as_dict(service.get("spec"))
     if spec.get("type") in ("NodePort", "LoadBalancer"):
-        for number, port in enumerate(map(mapping_of, list_of(spec.get("ports")))):
-            if found := port.get("nodePort"):
-                yield f"spec.ports[{_name(port.get('name') or number)}].nodePort", "node port", str(found)
-        if found := spec.get("healthCheckNodePort"):
-            yield "spec.healthCheckNodePort", "node port", str(found)
-    for address in [spec.get("clusterIP"), *list_of(spec.get("clusterIPs"))]:
+        for index, port in enumerate(map(as_dict, as_list(spec.get("ports")))):
+            if node_port := port.get("nodePort"):
+                yield f"spec.ports[{_shorten(port.get('name') or index)}].nodePort", f"node port {_shorten(node_port)}"
+        if node_port := spec.get("healthCheckNodePort"):
+            yield "spec.healthCheckNodePort", f"node port {_shorten(node_port)}"
+    for address in [spec.get("clusterIP"), *as_list(spec.get("clusterIPs"))]:
         if isinstance(address, str) and address not in ("", "None"):
-            yield "spec.clusterIP", "address", address
+            yield "spec.clusterIP", f"IP address {_shorten(address)}"
 
 
-def _sizes(manifest: Manifest) -> Iterator[str]:
-    size = len(json.dumps(manifest, separators=(",", ":"), ensure_ascii=False).encode("utf-8", "surrogatepass"))
-    if size > MOST_SENT:
-        yield f"is too large: {_limit(size, MOST_SENT)} in a request"
-    elif size > MOST_STORED:
-        yield f"is too large: {_limit(size, MOST_STORED)} for an object"
-    annotations = mapping_of(manifest["metadata"].get("annotations"))
-    used = sum(_bytes(name) + _bytes(value) for name, value in annotations.items())
-    if used > MOST_ANNOTATIONS:
-        yield f"metadata.annotations are too large: {_limit(used, MOST_ANNOTATIONS)}"
+def _check_sizes(manifest: Manifest) -> Iterator[str]:
+    size = _count_bytes(json.dumps(manifest, separators=(",", ":"), ensure_ascii=False))
+    if size > MAX_REQUEST_BYTES:
+        yield _format_size_error("request", size, MAX_REQUEST_BYTES)
+    elif size > MAX_OBJECT_BYTES:
+        yield _format_size_error("object", size, MAX_OBJECT_BYTES)
+    annotations = as_dict(manifest["metadata"].get("annotations"))
+    size = sum(_count_bytes(name) + _count_bytes(value) for name, value in annotations.items())
+    if size > MAX_ANNOTATIONS_BYTES:
+        yield _format_size_error("metadata.annotations", size, MAX_ANNOTATIONS_BYTES)
     if manifest["apiVersion"] == "v1" and manifest["kind"] in ("ConfigMap", "Secret"):
-        plain, coded = ("data", "binaryData") if manifest["kind"] == "ConfigMap" else ("stringData", "data")
-        used = sum(map(_bytes, mapping_of(manifest.get(plain)).values()))
-        used += sum(map(_decoded, mapping_of(manifest.get(coded)).values()))
-        if used > MOST_DATA:
-            yield f"its data is too large: {_limit(used, MOST_DATA)} for a {manifest['kind']}"
+        plain, encoded = ("data", "binaryData") if manifest["kind"] == "ConfigMap" else ("stringData", "data")
+        size = sum(map(_count_bytes, as_dict(manifest.get(plain)).values()))
+        size += sum(map(_count_decoded_bytes, as_dict(manifest.get(encoded)).values()))
+        if size > MAX_DATA_BYTES:
+            yield _format_size_error(f"{manifest['kind']} data", size, MAX_DATA_BYTES)
 
 
-def _limit(size: int, most: int) -> str:
-    # Rounded up, so that one byte too many does not read as equal.
-    return f"{math.ceil(size / _KIB)} KiB of at most {most // _KIB} KiB"
+def _format_size_error(subject: str, size: int, limit: int) -> str:
+    # Round up, so that a size just over the limit does not look equal to it.
+    return f"{subject} is too large: {math.ceil(size / _KIB)} KiB (limit {limit // _KIB} KiB)"
 
 
-def _bytes(value: Any) -> int:
+def _count_bytes(value: Any) -> int:
     return len(value.encode("utf-8", "surrogatepass")) if isinstance(value, str) else 0
 
 
-def _decoded(value: Any) -> int:
-    """Length of what base64 text stands for."""
-    if not isinstance(value, str):
-        return 0
-    text = value.rstrip().rstrip("=")
+def _count_decoded_bytes(value: Any) -> int:
+    text = value.rstrip().rstrip("=") if isinstance(value, str) else ""
     return (len(text) - text.count("\n") - text.count("\r")) * 3 // 4
 
 
-def _twice(manifest: Manifest) -> Iterator[str]:
-    finalizers = Counter(one for one in list_of(manifest["metadata"].get("finalizers")) if isinstance(one, str))
-    for finalizer in (one for one, times in finalizers.items() if times > 1):
-        yield f"metadata.finalizers: {_name(finalizer)} stands twice, remove one"
+def _check_duplicates(manifest: Manifest) -> Iterator[str]:
+    finalizers = as_list(manifest["metadata"].get("finalizers"))
+    yield from _report_duplicates("metadata.finalizers", ((name,) for name in finalizers if isinstance(name, str)))
     group, _version = split_api_version(manifest["apiVersion"])
-    spec = mapping_of(manifest.get("spec"))
     match group, manifest["kind"]:
         case "", "Service":
-            yield from _same(spec, "spec", {"ports": ("port", "protocol")})
+            yield from _check_lists(manifest.get("spec"), "spec.", {"ports": ("port", "protocol")})
         case "", "ServiceAccount":
-            yield from _same(manifest, "", {"secrets": _NAME})
-        case group_kind if group_kind in WEBHOOK_CONFIGURATIONS:
-            yield from _same(manifest, "", {"webhooks": _NAME})
-            for webhook in list_of(manifest.get("webhooks")):
-                yield from _same(
-                    webhook, f"webhooks[{_name(mapping_of(webhook).get('name'))}]", {"matchConditions": _NAME}
-                )
-        case "admissionregistration.k8s.io", kind if kind in _POLICIES:
-            yield from _same(spec, "spec", {"matchConditions": _NAME, "variables": _NAME})
-    if pod := pod_spec(manifest):
-        yield from _twice_in_pod(pod, ".".join(pod_path(manifest) or ()))
+            yield from _check_lists(manifest, "", {"secrets": _NAME})
+        case group_kind if group_kind in WEBHOOK_CONFIGURATION_KINDS:
+            yield from _check_lists(manifest, "", {"webhooks": _NAME})
+            for webhook in as_dict_list(manifest.get("webhooks")):
+                prefix = f"webhooks[{_shorten(webhook.get('name'))}]."
+                yield from _check_lists(webhook, prefix, {"matchConditions": _NAME})
+        case "admissionregistration.k8s.io", "MutatingAdmissionPolicy" | "ValidatingAdmissionPolicy":
+            yield from _check_lists(manifest.get("spec"), "spec.", {"matchConditions": _NAME, "variables": _NAME})
+    if pod := get_pod_spec(manifest):
+        yield from _check_pod(pod, ".".join(get_pod_spec_path(manifest) or ()))
 
 
-def _twice_in_pod(pod: dict[str, Any], path: str) -> Iterator[str]:
-    yield from _same(pod, path, _POD_LISTS)
-    for part in CONTAINERS:
-        for number, container in enumerate(list_of(pod.get(part))):
-            place = f"{path}.{part}[{_name(mapping_of(container).get('name') or number)}]"
-            yield from _same(container, place, _CONTAINER_LISTS)
-            yield from _same(mapping_of(container).get("resources"), f"{place}.resources", {"claims": _NAME})
+def _check_pod(pod: dict[str, Any], path: str) -> Iterator[str]:
+    yield from _check_lists(pod, f"{path}.", _POD_LISTS)
+    for field in CONTAINER_FIELDS:
+        for index, container in enumerate(map(as_dict, as_list(pod.get(field)))):
+            prefix = f"{path}.{field}[{_shorten(container.get('name') or index)}]."
+            yield from _check_lists(container, prefix, _CONTAINER_LISTS)
+            yield from _check_lists(container.get("resources"), f"{prefix}resources.", {"claims": _NAME})
 
 
-def _same(holder: Any, path: str, lists: dict[str, _Keys]) -> Iterator[str]:
-    for field, keys in lists.items():
-        # As text: 80 and "80" are no valid pair either.
-        seen = Counter(list_keys.key_of(keys, item) for item in mappings_of(mapping_of(holder).get(field)))
-        for values, times in seen.items():
-            if times > 1 and values[0]:
-                how_often = "twice" if times == 2 else f"{times} times"
-                place = f"{path}.{field}" if path else field
-                yield f"{place}: {_name('/'.join(values))} stands {how_often}, remove one"
+def _check_lists(parent: Any, prefix: str, lists: dict[str, _ListKeys]) -> Iterator[str]:
+    for field, key_fields in lists.items():
+        # Keys are compared as strings, so 80 and "80" are duplicates.
+        keys = (get_list_item_key(key_fields, item) for item in as_dict_list(as_dict(parent).get(field)))
+        yield from _report_duplicates(prefix + field, (key for key in keys if key[0]))
 
 
-def _name(value: Any) -> str:
-    """What an entry is called, at a length that leaves the message readable."""
-    return shortened(str(value), _LONGEST_NAME)
+def _report_duplicates(path: str, keys: Iterable[tuple[str, ...]]) -> Iterator[str]:
+    for key, count in Counter(keys).items():
+        if count > 1:
+            yield f'{path}: duplicate entry "{_shorten("/".join(key))}"' + (f" ({count} times)" if count > 2 else "")
+
+
+def _shorten(name: Any) -> str:
+    return truncate(str(name), _MAX_NAME_LENGTH)

@@ -1,200 +1,145 @@
-"""Structural schemas and OpenAPI as JSON Schema: the keywords that are known and make sense, nothing else.
-
-Keywords that only mean something to Kubernetes get a name of their own: ``listMapKeys`` (field to its default) and
-``set`` of a list. The rest of JSON Schema means what it says.
-"""
+"""Reduce CRD and OpenAPI v3 schemas to the known fields, types and required fields."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..manifest.objects import mapping_of
+from ..manifest.objects import as_dict, as_list
 
-Schema = dict[str, Any]
+_MAX_REFERENCE_DEPTH = 10
+_MAX_SCHEMAS = 200_000  # Real CRDs of 1.4 MB contain about 20,000 nested schemas.
 
-_MOST_STEPS = 10
-_MOST_SCHEMAS = 200_000
-"""Nested schemas in one; real definitions of 1.4 MB have about 20,000."""
-
-_COMPONENT = "#/components/schemas/"
+_REFERENCE_PREFIX = "#/components/schemas/"
 _QUANTITY = "io.k8s.apimachinery.pkg.api.resource.Quantity"
-
-_TEXT: Schema = {"type": ["string", "null"]}
-_TEXTS: Schema = {"type": ["object", "null"], "additionalProperties": _TEXT}
-_OBJECT_META: Schema = {
-    "type": ["object", "null"],
-    "properties": {
-        "annotations": _TEXTS,
-        "creationTimestamp": {},
-        "deletionGracePeriodSeconds": {},
-        "deletionTimestamp": {},
-        "finalizers": {"type": ["array", "null"], "items": _TEXT, "set": True},
-        "generateName": _TEXT,
-        "generation": {},
-        "labels": _TEXTS,
-        "managedFields": {},
-        "name": _TEXT,
-        "namespace": _TEXT,
-        "ownerReferences": {"type": ["array", "null"], "listMapKeys": {"uid": None}},
-        "resourceVersion": {},
-        "selfLink": {},
-        "uid": {},
-    },
-    "additionalProperties": False,
-}
-"""``metadata`` of every object, which no definition describes."""
-
-_WHOLE_OBJECT: Schema = {"apiVersion": {"type": ["string"]}, "kind": {"type": ["string"]}, "metadata": _OBJECT_META}
-
 _TYPES = frozenset({"array", "boolean", "integer", "number", "object", "string"})
-_COUNTS = ("maxItems", "maxLength", "maxProperties", "minItems", "minLength", "minProperties")
 
 
 class UnusableSchemaError(Exception):
-    """The server would not take this schema, or it can't be understood here."""
+    """The schema is malformed, too large or nested too deeply."""
 
 
-def json_schema(schema: Any, components: Mapping[str, Any], *, custom: bool) -> Schema:
-    """The JSON Schema of a whole object.
+@dataclass(slots=True, eq=False)
+class Schema:
+    """The schema of one value. The defaults accept any value.
 
-    References become the schema itself, also one that contains itself, so that nothing is ever looked up elsewhere.
+    Attributes:
+        types: The allowed JSON types, or empty to allow all types.
+        additional: The schema of fields that are not in `properties`.
+        is_closed: True if fields that are not in `properties` are errors.
+    """
 
-    :param components: schemas by name, which others refer to.
-    :param custom: whether it is the schema of a custom resource.
-    :raises UnusableSchemaError: also for one that is nested too deeply.
+    types: tuple[str, ...] = ()
+    properties: dict[str, Schema] = field(default_factory=dict)
+    required: tuple[str, ...] = ()
+    additional: Schema | None = None
+    items: Schema | None = None
+    is_closed: bool = False
+
+
+_STRING = Schema(("string", "null"))
+_STRING_MAP = Schema(("object", "null"), additional=_STRING)
+# CRDs do not describe `metadata`.
+_METADATA_FIELDS = {
+    **dict.fromkeys(("annotations", "labels"), _STRING_MAP),
+    **dict.fromkeys(("generateName", "name", "namespace"), _STRING),
+    **dict.fromkeys(("creationTimestamp", "deletionGracePeriodSeconds", "deletionTimestamp"), Schema()),
+    **dict.fromkeys(("generation", "managedFields", "resourceVersion", "selfLink", "uid"), Schema()),
+    "finalizers": Schema(("array", "null"), items=_STRING),
+    "ownerReferences": Schema(("array", "null")),
+}
+_OBJECT_FIELDS = {
+    "apiVersion": Schema(("string",)),
+    "kind": Schema(("string",)),
+    "metadata": Schema(("object", "null"), _METADATA_FIELDS, is_closed=True),
+}
+
+
+def parse_object_schema(source: Any, components: Mapping[str, Any], *, is_custom_resource: bool) -> Schema:
+    """Parse the schema of a whole object. References are resolved only from `components`, and can form cycles.
+
+    Raises:
+        UnusableSchemaError: The schema is malformed, too large or nested too deeply.
     """
     try:
-        return _Translation(components, custom).root(schema)
+        root = _SchemaParser(components, is_custom_resource).parse(source, reject_unknown=True)
     except RecursionError:
         raise UnusableSchemaError from None
+    # `status` is never sent, so it is not validated.
+    return replace(
+        root,
+        properties={**root.properties, **_OBJECT_FIELDS, "status": Schema()},
+        required=tuple(name for name in root.required if name != "status"),
+        is_closed=root.additional is None and not _preserves_unknown_fields(source),
+    )
 
 
-class _Translation:
-    def __init__(self, components: Mapping[str, Any], custom: bool) -> None:
-        self._custom = custom
+class _SchemaParser:
+    def __init__(self, components: Mapping[str, Any], is_custom_resource: bool) -> None:
         self._components = components
-        # By identity: what is used in many places is translated once.
-        self._known: dict[tuple[int, bool], Schema] = {}
+        self._is_custom_resource = is_custom_resource
+        self._cache: dict[tuple[int, bool], Schema] = {}
 
-    def root(self, schema: Any) -> Schema:
-        """``status`` is not looked at: it is not sent."""
-        made = dict(self._translated(schema))
-        properties = made.get("properties", {})
-        restricted = mapping_of(properties.get("metadata")).get("properties") if self._custom else None
-        # A definition may restrict names.
-        metadata = {**_OBJECT_META, "allOf": [{"properties": restricted}]} if restricted else _OBJECT_META
-        made["properties"] = {**properties, **_WHOLE_OBJECT, "metadata": metadata, "status": {}}
-        made.setdefault("additionalProperties", _keeps_unknown(schema))
-        if "required" in made:
-            made["required"] = [name for name in made["required"] if name != "status"]
-        return made
-
-    def _translated(self, schema: Any, structure: bool = True) -> Schema:
-        """:param structure: whether fields that the schema does not name are refused; not in a mere restriction."""
-        schema = self._resolved(schema)
-        place = (id(schema), structure)
-        if place not in self._known:
-            if len(self._known) == _MOST_SCHEMAS:
+    def parse(self, source: Any, reject_unknown: bool) -> Schema:
+        source = self._resolve(source)
+        key = (id(source), reject_unknown)
+        if key not in self._cache:
+            if len(self._cache) == _MAX_SCHEMAS:
                 raise UnusableSchemaError
-            made = self._known[place] = {}
-            self._fill(made, schema, structure)
-        return self._known[place]
+            # Cache the schema before parsing its children, which can refer back to it.
+            self._cache[key] = Schema(self._parse_types(source))
+            self._parse_children(self._cache[key], source, reject_unknown)
+        return self._cache[key]
 
-    def _fill(self, made: Schema, schema: Schema, structure: bool) -> None:
-        if types := self._types(schema):
-            made["type"] = types
-        self._restrict(made, schema)
-        self._nest(made, schema, structure)
-        if schema.get("x-kubernetes-embedded-resource") is True:
-            made["properties"] = {**made.get("properties", {}), **_WHOLE_OBJECT}
-            made["required"] = [*made.get("required", []), "apiVersion", "kind"]
-
-    def _resolved(self, schema: Any) -> Schema:
-        """What a reference leads to, also where the server's documents wrap it to say more of it."""
-        for _step in range(_MOST_STEPS):
-            if not isinstance(schema, dict):
-                break
-            parts = schema.get("allOf")
-            if "$ref" in schema:
-                target = schema["$ref"]
-                schema = self._components.get(target.removeprefix(_COMPONENT)) if isinstance(target, str) else None
-            elif not self._custom and isinstance(parts, list) and len(parts) == 1:
-                schema = parts[0]
-            else:
-                return schema
-        raise UnusableSchemaError
-
-    def _types(self, schema: Schema) -> list[str]:
-        if schema.get("x-kubernetes-int-or-string") is True or schema.get("format") == "int-or-string":
-            types = ["integer", "string"]
-        elif schema is self._components.get(_QUANTITY):
-            types = ["number", "string"]
-        elif isinstance(schema.get("type"), str):
-            types = [schema["type"]]
-        else:
-            return []
-        if not set(types) <= _TYPES:
+    def _parse_children(self, schema: Schema, source: dict[str, Any], reject_unknown: bool) -> None:
+        # The API server applies `x-kubernetes-preserve-unknown-fields` at every depth below the field that sets it.
+        reject_unknown = reject_unknown and not _preserves_unknown_fields(source)
+        properties, additional = source.get("properties"), source.get("additionalProperties")
+        if not isinstance(properties, dict | None):
             raise UnusableSchemaError
-        return [*types, "null"] if schema.get("nullable") is True or not self._custom else types
-
-    def _restrict(self, made: Schema, schema: Schema) -> None:
-        if isinstance(values := schema.get("enum"), list) and values:
-            # Empty means not set to the server's own kinds.
-            made["enum"] = values if self._custom else [*values, "", None]
-        if not self._custom:
-            # Much that its documents call required is filled in, or may be empty; and the alternatives in them are
-            # those of numbers and texts.
-            return
-        if isinstance(pattern := schema.get("pattern"), str):
-            made["pattern"] = pattern
-        made |= {keyword: schema[keyword] for keyword in _COUNTS if _is_number(schema.get(keyword))}
-        for limit, exclusive in (("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")):
-            if _is_number(schema.get(limit)):
-                made[exclusive if schema.get(exclusive) is True else limit] = schema[limit]
-        if _is_number(schema.get("multipleOf")) and schema["multipleOf"] > 0:
-            made["multipleOf"] = schema["multipleOf"]
-        for keyword in ("allOf", "anyOf", "oneOf"):
-            if isinstance(parts := schema.get(keyword), list) and parts:
-                made[keyword] = [self._translated(part, False) for part in parts]
-        if "not" in schema:
-            made["not"] = self._translated(schema["not"], False)
-        if isinstance(required := schema.get("required"), list):
-            made["required"] = [field for field in required if isinstance(field, str)]
-
-    def _nest(self, made: Schema, schema: Schema, structure: bool) -> None:
-        properties, additional = schema.get("properties"), schema.get("additionalProperties")
-        # Who keeps unknown fields takes them at every depth (observed).
-        structure = structure and not _keeps_unknown(schema)
-        if properties is not None:
-            made["properties"] = {name: self._translated(inner, structure) for name, inner in _items(properties)}
+        schema.properties = {name: self.parse(child, reject_unknown) for name, child in as_dict(properties).items()}
         if isinstance(additional, dict):
-            made["additionalProperties"] = self._translated(additional, structure)
-        elif properties and structure and additional is not True:
-            made["additionalProperties"] = False
-        if isinstance(items := schema.get("items"), dict):
-            made["items"] = self._translated(items, structure)
-            made |= self._list_type(schema, items)
+            schema.additional = self.parse(additional, reject_unknown)
+        else:
+            schema.is_closed = bool(properties) and reject_unknown and additional is not True
+        if isinstance(items := source.get("items"), dict):
+            schema.items = self.parse(items, reject_unknown)
+        # Many required fields of built-in kinds have defaults or can be empty.
+        required = as_list(source.get("required")) if self._is_custom_resource else []
+        if source.get("x-kubernetes-embedded-resource") is True:
+            schema.properties |= _OBJECT_FIELDS
+            required = [*required, "apiVersion", "kind"]
+        schema.required = tuple(dict.fromkeys(name for name in required if isinstance(name, str)))
 
-    def _list_type(self, schema: Schema, items: Schema) -> Schema:
-        list_type, keys = schema.get("x-kubernetes-list-type"), schema.get("x-kubernetes-list-map-keys")
-        if list_type == "map" and isinstance(keys, list):
-            fields = mapping_of(self._resolved(items).get("properties"))
-            if not all(isinstance(key, str) for key in keys):
-                raise UnusableSchemaError
-            return {"listMapKeys": {key: mapping_of(fields.get(key)).get("default") for key in keys}}
-        return {"set": True} if list_type == "set" else {}
-
-
-def _items(value: Any) -> Collection[tuple[str, Any]]:
-    if not isinstance(value, dict):
+    def _resolve(self, source: Any) -> dict[str, Any]:
+        """Follow `$ref` and single-item `allOf`. The API server uses `allOf` to add a description to a reference."""
+        for _depth in range(_MAX_REFERENCE_DEPTH):
+            if not isinstance(source, dict):
+                break
+            if "$ref" in source:
+                name = source["$ref"]
+                source = self._components.get(name.removeprefix(_REFERENCE_PREFIX)) if isinstance(name, str) else None
+            elif not self._is_custom_resource and len(as_list(source.get("allOf"))) == 1:
+                source = source["allOf"][0]
+            else:
+                return source
         raise UnusableSchemaError
-    return value.items()
+
+    def _parse_types(self, source: dict[str, Any]) -> tuple[str, ...]:
+        types: tuple[str, ...]
+        if source.get("x-kubernetes-int-or-string") is True or source.get("format") == "int-or-string":
+            types = ("integer", "string")
+        elif source is self._components.get(_QUANTITY):
+            types = ("number", "string")
+        elif not isinstance(source.get("type"), str):
+            return ()
+        elif source["type"] in _TYPES:
+            types = (source["type"],)
+        else:
+            raise UnusableSchemaError
+        return (*types, "null") if source.get("nullable") is True or not self._is_custom_resource else types
 
 
-def _keeps_unknown(schema: Schema) -> bool:
-    return schema.get("x-kubernetes-preserve-unknown-fields") is True
-
-
-def _is_number(value: Any) -> bool:
-    return isinstance(value, int | float) and not isinstance(value, bool)
+def _preserves_unknown_fields(source: dict[str, Any]) -> bool:
+    return source.get("x-kubernetes-preserve-unknown-fields") is True

@@ -1,7 +1,7 @@
-"""Fetching one revision of a git repository by its URL: a bare, shallow clone in the cache, for reading only.
+"""Shallow fetches from a remote git repository into a bare clone in the cache.
 
-Credentials are git's own affair (a credential helper, a key for ssh, ``GIT_CONFIG_*``): none is taken from a URL, and
-none gets into a message. What a repository brings is never run, and its branches and tags are names like any other.
+git handles authentication, with a credential helper, an SSH key or `GIT_CONFIG_*` variables. URLs that contain
+credentials are rejected, and no code from the repository is run.
 """
 
 from __future__ import annotations
@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import difflib
 import hashlib
-import json
 import os
 import re
 import shutil
@@ -17,335 +16,273 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
-from ...common.cache import CacheFolder
+from ...common.cache import CacheDirectory
 from ...common.errors import RepositoryError, RevisionError
-from ...common.process import LARGEST_FILE, MIB, Limits, NotStartedError, TooMuchError, ended
-from ...common.text import listed
-from ...common.urls import git_repository_fault, is_scp_like
-from .errors import in_words
-from .repository import COMMIT_ID, Checkout, git_command, git_environment, git_not_started, run_git, two_meanings
+from ...common.process import MAX_FILE_SIZE, MIB, OutputTooLargeError, ProcessLimits, ProcessStartError, run_subprocess
+from ...common.text import format_list
+from ...common.urls import find_git_url_problem, is_scp_like
+from .errors import parse_git_error
+from .repository import (
+    COMMIT_ID_PATTERN,
+    REV_PARSE_VERIFY,
+    Checkout,
+    build_ambiguous_revision_error,
+    build_git_command,
+    build_git_environment,
+    build_git_start_error,
+    run_git,
+    run_git_text,
+)
 
-_AREA = "repositories"
-_KEPT_CLONE_SECONDS = 24 * 3600
-_ANSWER = 64 * MIB
+_CACHE_AREA = "repositories"
+_OLD_CLONE_RETENTION_SECONDS = 24 * 3600
+_MAX_OUTPUT_BYTES = 64 * MIB
+_PUSH_HINT = "check the revision, or push it"
 _FETCH = ("fetch", "--quiet", "--no-tags", "--no-auto-gc")
-_SEEN = "seen.json"
-_LOOKED_BACK = 50
-"""Commits, in search of the one that a branch was at before."""
-
-_NO_REVISION = re.compile(r"[\x00-\x20\x7f~^:?*\[\\]|\.\.|@\{|^[-/]|/$|\.lock$")
-
-_SETTINGS = {
+_GIT_CONFIG = {
     "fetch.recurseSubmodules": "false",
     "gc.autoDetach": "false",
-    # Other runs may still read a commit that no branch has any more.
+    # Another run may still be reading a commit that is no longer reachable.
     "gc.pruneExpire": "2.weeks.ago",
 }
-_TRACES = re.compile(r"GIT_TRACE\w*|GIT_CURL_VERBOSE")
 
-_NEEDS_WHOLE_HISTORY = re.compile(r"unadvertised object|want [0-9a-f]+ not valid|does not support shallow")
-_NO_SUCH_OBJECT = re.compile(r"not our ref|couldn't find remote ref|could not find remote ref")
+_INVALID_REVISION = re.compile(r"[\x00-\x20\x7f~^:?*\[\\]|\.\.|@\{|^[-/]|/$|\.lock$")
+_USERINFO = re.compile(r"^https?://[^/]*@|:[^/]*@")
+_TRACE_VARIABLE = re.compile(r"GIT_TRACE\w*|GIT_CURL_VERBOSE")
+_FULL_FETCH_REQUIRED = re.compile(r"unadvertised object|want [0-9a-f]+ not valid|does not support shallow")
+_OBJECT_NOT_FOUND = re.compile(r"not our ref|couldn't find remote ref|could not find remote ref")
+
+
+def is_repository_url(repo: str) -> bool:
+    """Return True if `repo` is a URL and not a local path."""
+    # Unlike Path.exists, os.path.exists does not raise an error for a name that is too long.
+    return "://" in repo or (is_scp_like(repo) and not os.path.exists(repo))  # noqa: PTH110
+
+
+def fetch_revision(
+    url: str, revision: str, cache: CacheDirectory, timeout_seconds: int, on_progress: Callable[[str], None]
+) -> Checkout:
+    """Return a checkout of a remote repository at a revision, fetching the commit if it is not cached.
+
+    The revision is a branch, a tag, a full ref name, a full commit ID, or empty for HEAD. Force-pushed branches and
+    moved tags are followed. A cached commit ID needs no network access. The timeout applies to each git command and to
+    the wait for the cache lock.
+
+    Raises:
+        RepositoryError: The URL is invalid, or the fetch failed.
+        RevisionError: The revision is invalid, missing or ambiguous.
+        CacheError: The cache is unusable, or another run holds the lock for too long.
+    """
+    # Do not include a rejected URL in the error, because it may contain a secret.
+    if problem := find_git_url_problem(url):
+        hint = "use a credential helper, an SSH key or http.extraHeader" if _USERINFO.search(url) else ""
+        hint = ", and ".join(filter(None, [problem.hint, hint]))
+        raise RepositoryError(problem.message, subject="repository URL", hint=hint)
+    if not is_repository_url(url):
+        raise RepositoryError("expected a URL, got a local path", subject="repository URL")
+    if _INVALID_REVISION.search(revision):
+        hint = "use a branch, a tag or a full commit ID"
+        raise RevisionError(f"{revision!a} is not a valid revision", subject=url, hint=hint)
+    remote = _Remote.create(url, cache.path.resolve(), timeout_seconds)
+    ref = _Ref(revision, revision) if COMMIT_ID_PATTERN.fullmatch(revision) else _resolve_ref(remote, revision)
+    key = hashlib.sha256(url.encode()).hexdigest()
+    with cache.lock(_CACHE_AREA, key, timeout_seconds, lambda: on_progress(f"waiting for another run to fetch {url}")):
+        clones_dir = cache.ensure_directory(_CACHE_AREA, key)
+        clone = (clones_dir / "current").resolve()
+        commit = _find_complete_commit(clone, ref.object_id)
+        if commit is None:
+            on_progress(f"fetching {revision or 'HEAD'} from {url}")
+            try:
+                clone, commit = _update_clone(clones_dir, ref, remote)
+            except OSError as error:
+                raise RepositoryError(f"cannot cache the repository: {error.strerror}", subject=url) from error
+            cache.trim(_CACHE_AREA)
+    return Checkout(clone, "", commit, bare=True)
 
 
 class _GitError(RepositoryError):
-    """git ended with an error, and wrote ``output``, in which secrets may be."""
+    """A git command failed. `stderr` is not redacted."""
 
-    def __init__(self, url: str, output: str) -> None:
-        message, hint = in_words(output)
+    def __init__(self, url: str, stderr: str) -> None:
+        message, hint = parse_git_error(stderr)
         super().__init__(message, subject=url, hint=hint)
-        self.output = output
-
-
-class _TimeLimitError(RepositoryError):
-    """The remote does not answer; it is not asked again."""
+        self.stderr = stderr
 
 
 @dataclass(frozen=True, slots=True)
-class _Wanted:
-    """``name``, which the remote is asked for (a ref, ``HEAD`` or a commit), and the object that it was just now.
-
-    ``before`` is the commit that it was when it was fetched last, empty when it was not.
-    """
+class _Ref:
+    """A name to fetch (a full ref name, HEAD or a commit ID) and the object that it points to on the remote."""
 
     name: str
-    identity: str
-    before: str = ""
+    object_id: str
 
 
 @dataclass(frozen=True, slots=True)
 class _Remote:
-    """A remote, and what talks to it: the user's git, from a folder in which no other repository is found."""
+    """A remote repository and the git settings for accessing it."""
 
     url: str
-    folder: Path
-    seconds: int
+    work_dir: Path
+    timeout_seconds: int
     environment: Mapping[str, str]
-    settings: Mapping[str, str]
+    config: Mapping[str, str]
 
     @classmethod
-    def at(cls, url: str, folder: Path, seconds: int) -> _Remote:
-        environment = {name: value for name, value in git_environment().items() if not _TRACES.fullmatch(name)}
-        allowed = {"https", "ssh", "file"} | ({"http"} if url.startswith("http:") else set())
-        if stricter := os.environ.get("GIT_ALLOW_PROTOCOL"):
-            allowed &= set(stricter.split(":"))
+    def create(cls, url: str, work_dir: Path, timeout_seconds: int) -> _Remote:
+        """Configure git to use only safe transports, never prompt, and ignore repositories above `work_dir`."""
+        environment = {
+            name: value for name, value in build_git_environment().items() if not _TRACE_VARIABLE.fullmatch(name)
+        }
+        protocols = {"https", "ssh", "file"} | ({"http"} if url.startswith("http:") else set())
+        if user_protocols := os.environ.get("GIT_ALLOW_PROTOCOL"):
+            protocols &= set(user_protocols.split(":"))
         environment |= {
-            "GIT_ALLOW_PROTOCOL": ":".join(sorted(allowed)) or "none",
-            "GIT_CEILING_DIRECTORIES": str(folder.parent),
+            "GIT_ALLOW_PROTOCOL": ":".join(sorted(protocols)) or "none",
+            "GIT_CEILING_DIRECTORIES": str(work_dir.parent),
             "GCM_INTERACTIVE": "never",
         }
-        if not environment.keys() & {"GIT_SSH", "GIT_SSH_COMMAND"} and not _configured(folder, "core.sshCommand"):
+        if not environment.keys() & {"GIT_SSH", "GIT_SSH_COMMAND"} and not _has_config(work_dir, "core.sshCommand"):
             environment["GIT_SSH_COMMAND"] = "ssh -o BatchMode=yes"
-            # A window on somebody's desktop would be a prompt, too.
+            # Prevent graphical password prompts too.
             environment.pop("SSH_ASKPASS", None)
-        # git sends this header, in which there may be a password, to wherever it is redirected.
-        header = _configured(folder, "--get-urlmatch", "http.extraHeader", url)
-        return cls(url, folder, seconds, environment, _SETTINGS | ({"http.followRedirects": "false"} if header else {}))
+        config = dict(_GIT_CONFIG)
+        if _has_config(work_dir, "--get-urlmatch", "http.extraHeader", url):
+            # git would send the header, which may contain credentials, to the target of a redirect.
+            config["http.followRedirects"] = "false"
+        return cls(url, work_dir, timeout_seconds, environment, config)
 
     def run(self, *arguments: str, clone: Path | None = None) -> str:
-        """:raises RepositoryError: git ended with an error, or did not end in time."""
-        options = [word for name, value in self.settings.items() for word in ("-c", f"{name}={value}")]
-        command = git_command(clone or self.folder, *options, *arguments, bare=clone is not None)
-        # A pack may be larger than any file that is read.
-        limits = Limits(self.seconds, largest_file=None if clone else LARGEST_FILE)
+        """Run a git command that may access the remote, and return its stdout."""
+        options = [argument for name, value in self.config.items() for argument in ("-c", f"{name}={value}")]
+        command = build_git_command(clone or self.work_dir, *options, *arguments, bare=clone is not None)
+        # A packfile can exceed the usual file size limit.
+        limits = ProcessLimits(self.timeout_seconds, max_file_size=None if clone else MAX_FILE_SIZE)
         try:
-            # ssh's master and a credential daemon are to stay.
-            with ended(command, limits, environment=self.environment, leaves_others=True) as process:
-                if process.code != 0:
-                    raise _GitError(self.url, process.errors)
-                return process.read(_ANSWER).decode("utf-8", "replace")
-        except NotStartedError as error:
-            raise git_not_started(error) from error
+            # An SSH control master or a credential cache daemon must outlive the command.
+            with run_subprocess(command, limits, environment=self.environment, keep_children=True) as process:
+                if process.returncode != 0:
+                    raise _GitError(self.url, process.stderr)
+                return process.read_stdout(_MAX_OUTPUT_BYTES).decode("utf-8", "replace")
+        except ProcessStartError as error:
+            raise build_git_start_error(error) from error
         except subprocess.TimeoutExpired:
-            raise _TimeLimitError(
-                f"no complete answer within {self.seconds} s", subject=self.url, hint="see addon_program_seconds"
-            ) from None
-        except TooMuchError:
-            raise RepositoryError(
-                f"answers with more than {_ANSWER // MIB} MiB", subject=self.url, hint="see that it is the right URL"
-            ) from None
+            hint = "check the connection, or increase addon_command_timeout"
+            raise RepositoryError(f"git timed out after {self.timeout_seconds}s", subject=self.url, hint=hint) from None
+        except OutputTooLargeError:
+            message = f"the response exceeds {_MAX_OUTPUT_BYTES // MIB} MiB"
+            raise RepositoryError(message, subject=self.url, hint="check the URL") from None
 
-    def refs(self, *options: str, names: tuple[str, ...] = ()) -> dict[str, str]:
-        """What the remote has, by full name; a tag's commit stands at the name with ``^{}``."""
-        lines = self.run("ls-remote", *options, "--", self.url, *names).splitlines()
-        return {name: identity for identity, _, name in (line.partition("\t") for line in lines)}
+    def list_refs(self, *options: str, patterns: tuple[str, ...] = ()) -> dict[str, str]:
+        """Return object IDs by full ref name. The commit of an annotated tag is listed as `NAME^{}`."""
+        lines = self.run("ls-remote", *options, "--", self.url, *patterns).splitlines()
+        return {name: object_id for object_id, _, name in (line.partition("\t") for line in lines)}
 
 
-def is_url(repo: str) -> bool:
-    """Whether a repository is given by URL, and not as a folder of this host."""
-    return "://" in repo or (is_scp_like(repo) and not _is_here(repo))
-
-
-def _is_here(path: str) -> bool:
-    try:
-        return Path(path).exists()
-    except OSError:
-        # Such as one that is too long for a name.
-        return False
-
-
-def fetch(url: str, revision: str, cache: CacheFolder, seconds: int, progress: Callable[[str], None]) -> Checkout:
-    """The repository at a revision: a branch, a tag, a full commit id, a name such as ``refs/heads/x``, or its HEAD.
-
-    Only a commit that the cache does not have is fetched; for a full commit id that it has, the remote is not asked.
-    A branch whose history was rewritten and a moved tag are followed, and told once per cache, as ``news``.
-
-    :param seconds: how long the remote may take for one answer, and another run for its fetch of the same repository.
-    :param progress: is told what takes time.
-    :raises RepositoryError: one line without credentials. :raises CacheError: the cache can't be used.
-    """
-    fault = git_repository_fault(url)
-    if fault or not is_url(url):
-        problem, hint = (fault.problem, fault.hint) if fault else ("expected the URL of a git repository", "")
-        if "credentials" in problem:
-            hint = f"{hint}; git has its own ways: a credential helper, a key for ssh, http.extraHeader"
-        raise RepositoryError(problem, subject="the repository", hint=hint)
-    if _NO_REVISION.search(revision):
-        raise RevisionError(
-            f"{revision!a} is no branch, tag or commit", subject=url, hint="correct the revision, or leave it out"
-        )
-    remote = _Remote.at(url, cache.path.resolve(), seconds)
-    is_commit = COMMIT_ID.fullmatch(revision)
-    wanted = _Wanted(revision, revision) if is_commit else _resolved(remote, revision)
-    key = hashlib.sha256(url.encode()).hexdigest()
-    with cache.lock(_AREA, key, seconds, lambda: progress(f"waiting for another run that fetches {url}")):
-        clones = cache.folder(_AREA, key)
-        clone = (clones / "current").resolve()
-        wanted = replace(wanted, before="" if is_commit else _seen(clones).get(wanted.name, ""))
-        commit = _commit(clone, wanted.identity)
-        if commit is None:
-            progress(f"fetching {revision or 'HEAD'} of {url}")
-            try:
-                clone, commit = _updated(clones, wanted, remote)
-            except OSError as error:
-                raise RepositoryError(f"can't be kept in the cache: {error.strerror}", subject=url) from error
-            cache.trim(_AREA)
-        news = ""
-        if not is_commit and commit != wanted.before:
-            news = _news(clone, wanted, commit, remote) if wanted.before else ""
-            _remember(clones, wanted.name, commit)
-    return Checkout(clone, "", commit, bare=True, news=news)
-
-
-def _resolved(remote: _Remote, revision: str) -> _Wanted:
-    """What a name means on the remote, without a look at the clone."""
+def _resolve_ref(remote: _Remote, revision: str) -> _Ref:
     if revision in ("", "HEAD"):
-        head = remote.refs(names=("HEAD",)).get("HEAD")
+        head = remote.list_refs(patterns=("HEAD",)).get("HEAD")
         if head is None:
-            raise RepositoryError(
-                "has no commit at its HEAD", subject=remote.url, hint="push one, or name a branch as revision"
-            )
-        return _Wanted("HEAD", head)
+            hint = "push a commit, or set the revision to an existing branch"
+            raise RepositoryError("HEAD does not point to a commit", subject=remote.url, hint=hint)
+        return _Ref("HEAD", head)
     if revision.startswith("refs/"):
-        known = remote.refs(names=(revision, f"{revision}^{{}}"))
-        names = [revision]
+        refs = remote.list_refs(patterns=(revision, f"{revision}^{{}}"))
+        candidates = [revision]
     else:
-        known = remote.refs("--heads", "--tags")
-        names = [f"refs/heads/{revision}", f"refs/tags/{revision}"]
-    found = [name for name in names if name in known]
-    if len(found) > 1:
-        raise two_meanings(remote.url, revision, found)
-    if not found:
-        raise RevisionError(f"has no revision {revision}", subject=remote.url, hint=_other_names(revision, known))
-    return _Wanted(found[0], known.get(f"{found[0]}^{{}}", known[found[0]]))
+        refs = remote.list_refs("--heads", "--tags")
+        candidates = [f"refs/heads/{revision}", f"refs/tags/{revision}"]
+    matches = [name for name in candidates if name in refs]
+    if len(matches) > 1:
+        raise build_ambiguous_revision_error(remote.url, revision, matches)
+    if not matches:
+        hint = _suggest_revision(revision, refs)
+        raise RevisionError(f'revision "{revision}" not found', subject=remote.url, hint=hint)
+    return _Ref(matches[0], refs.get(f"{matches[0]}^{{}}", refs[matches[0]]))
 
 
-def _other_names(revision: str, known: dict[str, str]) -> str:
+def _suggest_revision(revision: str, refs: Mapping[str, str]) -> str:
     if re.fullmatch("[0-9a-f]{7,39}", revision):
-        return "a commit has to be given with all its digits"
-    names = sorted({re.sub(r"^refs/(heads|tags)/", "", name) for name in known if not name.endswith("^{}")})
-    close = difflib.get_close_matches(revision, names, n=3)
-    return f"the closest names there: {listed(close, 3)}" if close else "correct the revision, or push it"
+        return "use the full commit ID"
+    names = sorted({re.sub(r"^refs/(heads|tags)/", "", name) for name in refs if not name.endswith("^{}")})
+    similar = difflib.get_close_matches(revision, names, n=3)
+    return f"check the revision (similar names: {format_list(similar, 3)})" if similar else _PUSH_HINT
 
 
-def _commit(clone: Path, identity: str) -> str | None:
-    """The commit that an object is or leads to, if the clone has it with every file; ``None`` also without a clone."""
+def _find_complete_commit(clone: Path, name: str) -> str | None:
+    """Resolve a name to a commit ID. Return None if the clone, the commit or any of its files is missing."""
     with contextlib.suppress(RepositoryError):
-        name = ("--verify", "--quiet", "--end-of-options", f"{identity}^{{commit}}")
-        commit = run_git(clone, "rev-parse", *name, bare=True).decode().strip()
-        # A git that was killed may leave a commit without its files.
+        commit = run_git_text(clone, *REV_PARSE_VERIFY, f"{name}^{{commit}}", bare=True)
+        # A killed fetch can leave a commit without its trees and blobs.
         run_git(clone, "rev-list", "--no-walk", "--objects", "--quiet", commit, bare=True)
         return commit
     return None
 
 
-def _updated(clones: Path, wanted: _Wanted, remote: _Remote) -> tuple[Path, str]:
-    """The clone that is there, brought up to date; a new one, when there is none or it can't be any more.
+def _update_clone(clones_dir: Path, ref: _Ref, remote: _Remote) -> tuple[Path, str]:
+    """Fetch a ref into the current clone. If that fetch fails, replace the current clone with a new clone.
 
-    The former one stays for a day: another run may be reading it.
+    A replaced clone is kept for a day, because another run may still be reading it.
+
+    Returns:
+        The path of the clone, and the commit ID.
     """
-    current = clones / "current"
-    former = current.resolve()
-    if not current.is_symlink() or time.time() - current.lstat().st_mtime > _KEPT_CLONE_SECONDS:
-        for other in clones.iterdir():
-            if other.is_dir() and other.resolve() != former:
-                shutil.rmtree(other, ignore_errors=True)
-    if current.exists():
+    current_link = clones_dir / "current"
+    clone = current_link.resolve()
+    if not current_link.is_symlink() or time.time() - current_link.lstat().st_mtime > _OLD_CLONE_RETENTION_SECONDS:
+        for path in clones_dir.iterdir():
+            if path.is_dir() and path.resolve() != clone:
+                shutil.rmtree(path, ignore_errors=True)
+    if current_link.exists():
         with contextlib.suppress(_GitError):
-            commit = _fetched(former, wanted, remote)
-            if commit:
-                return former, commit
-    clone = Path(tempfile.mkdtemp(prefix="clone-", dir=clones))
+            if commit := _fetch(clone, ref, remote):
+                return clone, commit
+    clone = Path(tempfile.mkdtemp(prefix="clone-", dir=clones_dir))
     try:
-        algorithm = "sha256" if len(wanted.identity) == 64 else "sha1"
-        # Without a template there are no hooks.
-        run_git(clone, "init", "--quiet", "--bare", "--template=", f"--object-format={algorithm}", ".")
-        commit = _fetched(clone, wanted, remote)
+        object_format = "sha256" if len(ref.object_id) == 64 else "sha1"
+        # An empty template installs no hooks.
+        run_git(clone, "init", "--quiet", "--bare", "--template=", f"--object-format={object_format}", ".")
+        commit = _fetch(clone, ref, remote)
         if commit is None:
-            raise _no_commit(wanted, remote)
-        link = clone / "link"
-        link.symlink_to(clone.name)
-        link.replace(current)
+            raise _build_missing_commit_error(ref, remote)
+        new_link = clone / "link"
+        new_link.symlink_to(clone.name)
+        new_link.replace(current_link)
     except BaseException:
         shutil.rmtree(clone, ignore_errors=True)
         raise
     return clone, commit
 
 
-def _own(name: str) -> str:
-    """The clone's ref for what a name was fetched as. A digest: branches can stand in each other's way (a, a/b)."""
-    return f"refs/fetched/{hashlib.sha256(name.encode()).hexdigest()}"
-
-
-def _fetched(clone: Path, wanted: _Wanted, remote: _Remote) -> str | None:
-    """The commit that was fetched; ``None`` when the clone lacks it all the same, or files of it."""
-    own = _own(wanted.name)
+def _fetch(clone: Path, ref: _Ref, remote: _Remote) -> str | None:
+    """Fetch a ref and return its commit ID, or None if the commit is still missing or incomplete."""
+    # Hash the name, because git cannot store the refs `a` and `a/b` at the same time.
+    local_ref = f"refs/fetched/{hashlib.sha256(ref.name.encode()).hexdigest()}"
     try:
-        # One request more to find out that a branch only went on would be one in each run with news.
-        depth = _LOOKED_BACK if wanted.before and not wanted.name.startswith("refs/tags/") else 1
-        remote.run(*_FETCH, f"--depth={depth}", "--", remote.url, f"+{wanted.name}:{own}", clone=clone)
-        commit = _commit(clone, own)
+        remote.run(*_FETCH, "--depth=1", "--", remote.url, f"+{ref.name}:{local_ref}", clone=clone)
+        commit = _find_complete_commit(clone, local_ref)
     except _GitError as error:
-        if _NO_SUCH_OBJECT.search(error.output):
-            raise _no_commit(wanted, remote) from error
-        if not _NEEDS_WHOLE_HISTORY.search(error.output):
+        if _OBJECT_NOT_FOUND.search(error.stderr):
+            raise _build_missing_commit_error(ref, remote) from error
+        if not _FULL_FETCH_REQUIRED.search(error.stderr):
             raise
-        # Servers that give a commit only as part of a branch, or can't leave out older ones.
-        more = ("--prune", "--unshallow") if (clone / "shallow").exists() else ("--prune",)
-        all_refs = ("+refs/heads/*:refs/all/heads/*", "+refs/tags/*:refs/all/tags/*")
-        remote.run(*_FETCH, *more, "--", remote.url, *all_refs, clone=clone)
-        commit = _commit(clone, wanted.identity)
+        # Some servers do not support shallow fetches or fetching by commit ID.
+        options = ("--prune", "--unshallow") if (clone / "shallow").exists() else ("--prune",)
+        refspecs = ("+refs/heads/*:refs/all/heads/*", "+refs/tags/*:refs/all/tags/*")
+        remote.run(*_FETCH, *options, "--", remote.url, *refspecs, clone=clone)
+        commit = _find_complete_commit(clone, ref.object_id)
     with contextlib.suppress(RepositoryError):
         remote.run("gc", "--auto", "--quiet", clone=clone)
     return commit
 
 
-def _seen(clones: Path) -> dict[str, str]:
-    """The commit that each name was at when it was asked for last."""
-    try:
-        return dict(json.loads((clones / _SEEN).read_bytes()))
-    except (OSError, ValueError, TypeError):
-        return {}
+def _build_missing_commit_error(ref: _Ref, remote: _Remote) -> RevisionError:
+    return RevisionError(f"commit {ref.name} not found", subject=remote.url, hint=_PUSH_HINT)
 
 
-def _remember(clones: Path, name: str, commit: str) -> None:
-    with contextlib.suppress(OSError):
-        beside = clones / f"{_SEEN}.new"
-        beside.write_text(json.dumps({**_seen(clones), name: commit}))
-        beside.replace(clones / _SEEN)
-
-
-def _news(clone: Path, wanted: _Wanted, commit: str, remote: _Remote) -> str:
-    """What became of a name that moved, if that is no ordinary step forward."""
-    short = re.sub("^refs/(heads|tags)/", "", wanted.name)
-    moved = f"was at {wanted.before[:12]}, and is at {commit[:12]} now"
-    if wanted.name.startswith("refs/tags/"):
-        return f"{remote.url}: the tag {short} was moved: it {moved}"
-    for fetched in (False, True):
-        if _leads_to(clone, commit, wanted.before):
-            return ""
-        if not fetched and _ends_early(clone, commit):
-            with contextlib.suppress(RepositoryError):
-                refs = f"+{wanted.name}:{_own(wanted.name)}"
-                remote.run(*_FETCH, f"--depth={_LOOKED_BACK}", "--", remote.url, refs, clone=clone)
-    doubt = f" (or more than {_LOOKED_BACK} commits came at once)" if _ends_early(clone, commit) else ""
-    return f"{remote.url}: the history of {short} was rewritten{doubt}: it {moved}"
-
-
-def _ends_early(clone: Path, commit: str) -> bool:
-    """Whether the clone lacks the beginning of a commit's history."""
-    try:
-        ends = set((clone / "shallow").read_text().split())
-    except OSError:
-        return False
-    return not ends.isdisjoint(run_git(clone, "rev-list", commit, bare=True).decode().split())
-
-
-def _leads_to(clone: Path, commit: str, former: str) -> bool:
-    """Whether one commit comes before the other, as far back as the clone goes."""
+def _has_config(directory: Path, *arguments: str) -> bool:
     with contextlib.suppress(RepositoryError):
-        run_git(clone, "merge-base", "--is-ancestor", former, commit, bare=True)
-        return True
-    return False
-
-
-def _no_commit(wanted: _Wanted, remote: _Remote) -> RevisionError:
-    return RevisionError(f"has no commit {wanted.name}", subject=remote.url, hint="push it, or correct the revision")
-
-
-def _configured(folder: Path, *name: str) -> bool:
-    with contextlib.suppress(RepositoryError):
-        return bool(run_git(folder, "config", *name))
+        return bool(run_git(directory, "config", *arguments))
     return False

@@ -1,7 +1,7 @@
-"""Reading a gitops repository through git: always the tree of one commit, never the working tree.
+"""Read-only access to one commit of a git repository.
 
-Only reading commands are used, with ``GIT_OPTIONAL_LOCKS=0``, so that not even the index is refreshed on disk. Whoever
-may commit could commit a bare repository, whose configuration names programs: none is ever found by looking for one.
+Anyone with push access can commit a bare repository whose configuration runs arbitrary commands. git is therefore never
+allowed to discover a bare repository by itself.
 """
 
 from __future__ import annotations
@@ -12,193 +12,218 @@ import subprocess
 import tempfile
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import IO
 
 from ...common.errors import RepositoryError, RevisionError
-from ...common.executable import OF_ANOTHER_REPOSITORY
-from ...common.process import MIB, Ended, Limits, NotStartedError, TooMuchError, ended
+from ...common.executable import GIT_REPOSITORY_ENV_VARS
+from ...common.process import MIB, OutputTooLargeError, ProcessLimits, ProcessResult, ProcessStartError, run_subprocess
 
-SYMBOLIC_LINK = "120000"
-SUBMODULE = "160000"
+SYMLINK_MODE = "120000"
+SUBMODULE_MODE = "160000"
+COMMIT_ID_PATTERN = re.compile(r"[0-9a-f]{40}|[0-9a-f]{64}")
+REV_PARSE_VERIFY = ("rev-parse", "--verify", "--quiet", "--end-of-options")
 
-COMMIT_ID = re.compile(r"[0-9a-f]{40}|[0-9a-f]{64}")
-
-# Of main~1, main^, main@{1}.
-_BEFORE_A_STEP = re.compile(r"[^~^@:]+")
-_RESOLVE = ("rev-parse", "--verify", "--quiet", "--end-of-options")
-_SECONDS = 120
-_OUTPUT = 64 * MIB
-_CONTENTS = 256 * MIB
+# Matches `main` in `main~1`, `main^` and `main@{1}`.
+_REF_NAME = re.compile(r"[^~^@:]+")
+_TIMEOUT_SECONDS = 120
+_MAX_OUTPUT_BYTES = 64 * MIB
+_MAX_READ_BYTES = 256 * MIB
 
 
 @dataclass(frozen=True, slots=True)
 class TreeEntry:
-    """One entry of a commit's tree; ``path`` is relative to the checkout's folder, ``mode`` is git's octal text."""
+    """An entry in `git ls-tree` output. `path` is relative to the prefix of the checkout."""
 
     path: str
     mode: str
-    kind: str
-    blob: str
+    object_type: str
+    object_id: str
 
 
 @dataclass(frozen=True, slots=True)
 class Checkout:
-    """A git checkout, or a folder inside one, at a commit.
+    """A git repository, or a directory in it, at one commit.
 
-    ``root`` is the top of the checkout, ``prefix`` the folder inside it that all paths are relative to (empty, or
-    ending in a slash), ``commit`` the full commit id. A ``bare`` repository has no working tree and no prefix. ``news``
-    is a sentence for people when the revision is not what it was before: a branch whose history was rewritten, a moved
-    tag.
+    Attributes:
+        root: The top-level directory of the repository.
+        prefix: The directory that all paths are relative to. It is empty or ends with a slash.
+        commit: The full commit ID.
+        bare: True if the repository has no working tree. The prefix is then empty.
     """
 
     root: Path
     prefix: str
     commit: str
     bare: bool = False
-    news: str = field(default="", compare=False)
 
     @classmethod
-    def open(cls, folder: str, revision: str = "", *, bare: bool = False) -> Checkout:
-        """:param bare: the folder is known to be a bare repository (a clone of the cache), wherever it is.
+    def open(cls, directory: str, revision: str = "", *, bare: bool = False) -> Checkout:
+        """Open a directory at a revision, by default HEAD. Set `bare` only for a trusted clone in the cache.
 
-        :raises RepositoryError: when the folder is no checkout, or the revision is not in it, or means two things.
+        Raises:
+            RepositoryError: The directory is not in a usable repository, or the revision is missing or ambiguous.
         """
-        path = Path(folder).expanduser()
+        path = Path(directory).expanduser()
         if not path.is_dir():
-            raise RepositoryError("there is no such folder", subject=folder, hint="give a git checkout as addon_repo")
+            raise RepositoryError("directory not found", subject=directory, hint="set addon_repo to a git checkout")
         if bare:
-            return cls(path.resolve(), "", _commit(path, folder, revision, bare=True), bare=True)
-        bare = _names_bare_repository(path, folder)
-        # Once more with git, which checks whose it is.
-        options = ("-c", "safe.bareRepository=all", "rev-parse", "--absolute-git-dir")
-        where = options if bare else ("rev-parse", "--show-toplevel", "--show-prefix")
+            return cls(path.resolve(), "", _resolve_commit(path, directory, revision, bare=True), bare=True)
+        bare = _is_standalone_bare_repository(path, directory)
+        # Run git even for a bare repository, so that git checks the owner of the directory.
+        bare_arguments = ("-c", "safe.bareRepository=all", "rev-parse", "--absolute-git-dir")
+        arguments = bare_arguments if bare else ("rev-parse", "--show-toplevel", "--show-prefix")
         try:
-            root, _, prefix = _text(run_git(path, *where)).partition("\n")
+            root, _, prefix = run_git_text(path, *arguments).partition("\n")
         except RepositoryError as error:
+            # These phrases come from git.
             if "work tree" in error.message or "bare repository" in error.message:
-                raise _git_s_own(folder) from error
+                raise _build_git_directory_error(directory) from error
             if "dubious ownership" in error.message:
-                error.hint = f"if you trust it: git config --global --add safe.directory {folder}"
+                error.hint = f"if you trust the repository, run: git config --global --add safe.directory {directory}"
             if "not a git repository" in error.message:
-                raise RepositoryError(
-                    "is not a git checkout",
-                    subject=folder,
-                    hint="add-ons are read at a commit: run git init and commit the files, or give the right folder",
-                ) from error
+                hint = "check the path, or run git init and commit the files"
+                raise RepositoryError("not a git repository", subject=directory, hint=hint) from error
             raise
         if bare and Path(root) != path.resolve():
-            raise _git_s_own(folder)
-        return cls(Path(root), prefix, _commit(path, folder, revision, bare=bare), bare)
+            raise _build_git_directory_error(directory)
+        return cls(Path(root), prefix, _resolve_commit(path, directory, revision, bare=bare), bare)
 
     @property
-    def shallow(self) -> bool:
-        """Whether the clone lacks older commits."""
-        return _text(self._git("rev-parse", "--is-shallow-repository")) == "true"
+    def is_shallow(self) -> bool:
+        """True if the repository is a shallow clone."""
+        return self._run_text("rev-parse", "--is-shallow-repository") == "true"
 
     def has_commit(self, commit: str) -> bool:
-        try:
-            self._git(*_RESOLVE, f"{commit}^{{commit}}")
-        except RepositoryError:
-            return False
-        return True
+        """Return True if the repository contains the commit."""
+        return self._find_object(f"{commit}^{{commit}}") is not None
 
-    def tree_id(self, path: str) -> str | None:
-        """Id of the tree or blob at ``path``, ``None`` when the commit has nothing there."""
-        return self.object_id(self.commit, path)
+    def find_object_id(self, path: str) -> str | None:
+        """Return the ID of the tree or blob at `path`, or None if the path does not exist."""
+        return self.find_object_id_at(self.commit, path)
 
-    def object_id(self, commit: str, path: str) -> str | None:
-        """The same at another commit; ``None`` also when that commit is not in this checkout."""
-        try:
-            return _text(self._git(*_RESOLVE, f"{commit}:{self._full(path)}"))
-        except RepositoryError:
+    def find_object_id_at(self, commit: str, path: str) -> str | None:
+        """Return the ID of the tree or blob at `path` in `commit`, or None if the path or commit does not exist."""
+        return self._find_object(f"{commit}:{self._add_prefix(path)}")
+
+    def find_deleted_blob(self, path: str, since: str) -> str | None:
+        """Return the last blob ID of a file deleted after commit `since`, or None if the history shows no deletion."""
+        if not COMMIT_ID_PATTERN.fullmatch(since):
             return None
-
-    def removed_blob(self, path: str, since: str) -> str | None:
-        """Id of the file at ``path`` when it was last removed after a commit; ``None`` when no history here says so."""
-        if not COMMIT_ID.fullmatch(since):
-            return None
-        known = self.has_commit(since)
-        span = f"{since}..{self.commit}" if known else self.commit
+        has_since = self.has_commit(since)
+        commits = f"{since}..{self.commit}" if has_since else self.commit
         try:
-            last = _text(self._git("rev-list", "-1", span, "--", f":(literal){self._full(path)}"))
-            forked_before = known and last and _text(self._git("rev-list", "-1", f"{last}..{since}"))
+            deletion = self._run_text("rev-list", "-1", commits, "--", f":(literal){self._add_prefix(path)}")
+            forked_earlier = has_since and deletion and self._run_text("rev-list", "-1", f"{deletion}..{since}")
         except RepositoryError:
             return None
-        blob = self.object_id(f"{last}^", path) if last else None
-        # Such a branch may have removed a version that was out of date by then.
-        return None if forked_before and blob != self.object_id(since, path) else blob
+        blob = self.find_object_id_at(f"{deletion}^", path) if deletion else None
+        # A branch that forked before `since` may have deleted an outdated version of the file.
+        return None if forked_earlier and blob != self.find_object_id_at(since, path) else blob
 
-    def entries(self, path: str, *, recursive: bool, exact_names: bool = False) -> list[TreeEntry]:
-        """What the commit has below a folder, sorted by path.
+    def list_tree(self, path: str, *, recursive: bool, exact_names: bool = False) -> list[TreeEntry]:
+        """Return the entries of a directory, sorted by path.
 
-        Names are for people and for JSON, neither of which take bytes that are no text. With ``exact_names`` they are
-        for the file system: such bytes are kept as Python keeps them in names of files.
-        :raises RepositoryError: when there is no such folder in the commit.
+        Bytes in a name that are not valid UTF-8 are escaped for display and JSON. Set `exact_names` to keep them as
+        surrogates, for use on the file system.
+
+        Raises:
+            RepositoryError: The path is not a directory in the commit, or the commit is empty.
         """
-        full = self._full(path)
-        identity = self.tree_id(path)
-        if identity is None:
-            raise RepositoryError(f"commit {self.commit[:12]} has no such folder", subject=path or ".")
-        if _text(self._git("cat-file", "-t", identity)) != "tree":
-            raise RepositoryError("is a file, a folder is needed", subject=path)
-        output = self._git("ls-tree", "-z", *(["-r"] if recursive else []), identity)
+        tree = self.find_object_id(path)
+        if tree is None:
+            raise RepositoryError(f"directory not found in commit {self.commit[:12]}", subject=path or ".")
+        if self._run_text("cat-file", "-t", tree) != "tree":
+            raise RepositoryError("not a directory", subject=path)
+        output = run_git(self.root, "ls-tree", "-z", *(["-r"] if recursive else []), tree, bare=self.bare)
         entries = []
         for line in output.decode("utf-8", "surrogateescape" if exact_names else "backslashreplace").split("\0"):
             if line:
-                facts, _, name = line.partition("\t")
-                mode, kind, blob = facts.split()
-                entries.append(TreeEntry(str(PurePosixPath(path or ".") / name), mode, kind, blob))
-        if not full and not entries:
+                metadata, _, name = line.partition("\t")
+                entries.append(TreeEntry(str(PurePosixPath(path or ".") / name), *metadata.split()))
+        if not entries and not self._add_prefix(path):
             raise RepositoryError(f"commit {self.commit[:12]} is empty", subject=str(self.root))
         return sorted(entries, key=lambda entry: entry.path)
 
-    def read(self, entries: Iterable[TreeEntry]) -> dict[str, bytes]:
-        """Content of files by path, through one ``git cat-file``."""
-        return {entry.path: content for entry, content in self.contents(entries)}
+    def read_files(self, entries: Iterable[TreeEntry]) -> dict[str, bytes]:
+        """Return the content of the files by path."""
+        return {entry.path: content for entry, content in self.iter_files(entries)}
 
-    def contents(self, entries: Iterable[TreeEntry]) -> Iterator[tuple[TreeEntry, bytes]]:
-        """The same one after the other, of which only one is in memory."""
-        wanted = list(entries)
-        if not wanted:
+    def iter_files(self, entries: Iterable[TreeEntry]) -> Iterator[tuple[TreeEntry, bytes]]:
+        """Yield each entry with its content. One git process reads all files, and only one file is held in memory."""
+        files = list(entries)
+        if not files:
             return
+        hint = f"if {self.root} is a cached clone, delete it" if self.bare else "check that the clone is complete"
         with tempfile.TemporaryFile() as request:
-            request.write("".join(f"{entry.blob}\n" for entry in wanted).encode())
+            request.write("".join(f"{entry.object_id}\n" for entry in files).encode())
             request.seek(0)
-            with _git(self.root, "cat-file", "--batch", bare=self.bare, given=request) as process:
-                yield from _contents(process.output, wanted, self._incomplete)
+            with _run_git_process(self.root, "cat-file", "--batch", bare=self.bare, stdin=request) as process:
+                yield from _parse_cat_file(process.stdout, files, hint)
 
-    def uncommitted(self) -> list[str]:
-        """Files below the checkout's folder whose changes are not in any commit, relative to it."""
+    def list_uncommitted_files(self) -> list[str]:
+        """Return the files with uncommitted changes, relative to the prefix."""
         if self.bare:
             return []
         options = ("--porcelain=v1", "-z", "--no-renames", "--untracked-files=all")
-        output = self._git("--literal-pathspecs", "status", *options, "--", self.prefix or ".")
+        output = run_git(self.root, "--literal-pathspecs", "status", *options, "--", self.prefix or ".")
         files = [line[3:] for line in output.decode("utf-8", "replace").split("\0") if line]
         return sorted(file.removeprefix(self.prefix) for file in files)
 
-    def _full(self, path: str) -> str:
-        inside = str(PurePosixPath(path))
-        return f"{self.prefix}{inside}" if inside != "." else self.prefix.rstrip("/")
+    def _add_prefix(self, path: str) -> str:
+        normalized = str(PurePosixPath(path))
+        return f"{self.prefix}{normalized}" if normalized != "." else self.prefix.rstrip("/")
 
-    @property
-    def _incomplete(self) -> str:
-        return f"if {self.root} is a clone of the cache, remove it" if self.bare else "is the clone complete?"
+    def _find_object(self, name: str) -> str | None:
+        try:
+            return self._run_text(*REV_PARSE_VERIFY, name)
+        except RepositoryError:
+            return None
 
-    def _git(self, *arguments: str) -> bytes:
-        return run_git(self.root, *arguments, bare=self.bare)
+    def _run_text(self, *arguments: str) -> str:
+        return run_git_text(self.root, *arguments, bare=self.bare)
 
 
-def git_environment() -> dict[str, str]:
-    """The environment for git: it asks nobody, takes no locks, fetches nothing, and means the repository it is told."""
-    inherited = {name: value for name, value in os.environ.items() if name not in OF_ANOTHER_REPOSITORY}
+def run_git(directory: Path, *arguments: str, bare: bool = False, stdin: IO[bytes] | None = None) -> bytes:
+    """Run a local git command and return its stdout. With `bare`, git does not search the parent directories.
+
+    Raises:
+        RepositoryError: git failed. The message is the first line of its stderr.
+    """
+    with _run_git_process(directory, *arguments, bare=bare, stdin=stdin) as process:
+        try:
+            output = process.read_stdout(_MAX_OUTPUT_BYTES)
+        except OutputTooLargeError:
+            message = f"the output of git exceeds {_MAX_OUTPUT_BYTES // MIB} MiB"
+            raise RepositoryError(message, subject=str(directory), hint="use a directory with fewer files") from None
+        if process.returncode != 0:
+            lines = process.stderr.strip().splitlines() or [f"git {arguments[0]} exited with code {process.returncode}"]
+            raise RepositoryError(lines[0].removeprefix("fatal: "), subject=str(directory))
+        return output
+
+
+def run_git_text(directory: Path, *arguments: str, bare: bool = False) -> str:
+    """Run a local git command and return its stdout, decoded as a file name and without the final newline."""
+    return os.fsdecode(run_git(directory, *arguments, bare=bare)).removesuffix("\n")
+
+
+def build_git_command(directory: Path, *arguments: str, bare: bool) -> list[str]:
+    """Build a git command line that disables hooks, fsmonitor and the discovery of bare repositories."""
+    settings = ("safe.bareRepository=explicit", "core.fsmonitor=false", f"core.hooksPath={os.devnull}")
+    options = [argument for setting in settings for argument in ("-c", setting)]
+    return ["git", "-C", str(directory), *(["--git-dir=."] if bare else []), *options, *arguments]
+
+
+def build_git_environment() -> dict[str, str]:
+    """Build an environment in which git does not prompt, fetch, refresh the index or use another repository."""
+    inherited = {name: value for name, value in os.environ.items() if name not in GIT_REPOSITORY_ENV_VARS}
     return inherited | {
-        # A replacement is another content under the same id, and the caches go by ids.
+        # Cache keys are object IDs, and a replace ref changes the content behind an ID.
         "GIT_NO_REPLACE_OBJECTS": "1",
         "GIT_OPTIONAL_LOCKS": "0",
-        # What a partial clone lacks would be fetched by whatever its configuration names; older versions of git know
-        # the second variable only.
+        # A lazy fetch in a partial clone can run commands from the repository configuration. Older versions of git
+        # support only the second variable.
         "GIT_NO_LAZY_FETCH": "1",
         "GIT_ALLOW_PROTOCOL": "none",
         "GIT_TERMINAL_PROMPT": "0",
@@ -206,135 +231,97 @@ def git_environment() -> dict[str, str]:
     }
 
 
-def run_git(folder: Path, *arguments: str, bare: bool = False, given: IO[bytes] | None = None) -> bytes:
-    """What git writes to standard output.
-
-    :param bare: the folder is itself the repository; git does not look for one above it.
-    :param given: a file that is its standard input.
-    :raises RepositoryError: git ended with an error; the message is the first line of what it says.
-    """
-    with _git(folder, *arguments, bare=bare, given=given) as process:
-        try:
-            output = process.read(_OUTPUT)
-        except TooMuchError:
-            raise RepositoryError(
-                f"git tells more than {_OUTPUT // MIB} MiB of names", subject=str(folder), hint="give a smaller folder"
-            ) from None
-        if process.code != 0:
-            text = process.errors.strip().splitlines()
-            message = text[0].removeprefix("fatal: ") if text else f"git {arguments[0]} ended with {process.code}"
-            raise RepositoryError(message, subject=str(folder))
-        return output
+def build_git_start_error(error: ProcessStartError) -> RepositoryError:
+    """Build the error for a git binary that is missing or cannot be started."""
+    if isinstance(error.__cause__, FileNotFoundError):
+        return RepositoryError("git is not installed on this host", hint="install git")
+    return RepositoryError(f"cannot start git: {error}")
 
 
-def git_command(folder: Path, *arguments: str, bare: bool) -> list[str]:
-    """The command line, with which git runs nothing of what a repository or a user set up for checkouts.
-
-    A bare repository is only taken when it is named, whatever the user's ``safe.bareRepository``.
-    """
-    settings = ("safe.bareRepository=explicit", "core.fsmonitor=false", f"core.hooksPath={os.devnull}")
-    options = [word for setting in settings for word in ("-c", setting)]
-    return ["git", "-C", str(folder), *(["--git-dir=."] if bare else []), *options, *arguments]
+def build_ambiguous_revision_error(subject: str, revision: str, refs: Iterable[str]) -> RevisionError:
+    """Build the error for a name that is both a branch and a tag. git itself would use the tag."""
+    message = f'revision "{revision}" is both a branch and a tag'
+    return RevisionError(message, subject=subject, hint=f"use {' or '.join(refs)}")
 
 
 @contextmanager
-def _git(folder: Path, *arguments: str, bare: bool, given: IO[bytes] | None = None) -> Iterator[Ended]:
-    command = git_command(folder, *arguments, bare=bare)
+def _run_git_process(directory: Path, *arguments: str, bare: bool, stdin: IO[bytes] | None) -> Iterator[ProcessResult]:
+    command, limits = build_git_command(directory, *arguments, bare=bare), ProcessLimits(_TIMEOUT_SECONDS)
     try:
-        with ended(command, Limits(_SECONDS), environment=git_environment(), given=given) as process:
+        with run_subprocess(command, limits, environment=build_git_environment(), stdin=stdin) as process:
             yield process
-    except NotStartedError as error:
-        raise git_not_started(error) from error
+    except ProcessStartError as error:
+        raise build_git_start_error(error) from error
     except subprocess.TimeoutExpired:
-        raise RepositoryError(
-            f"git did not end within {_SECONDS} s", subject=str(folder), hint="see that the disk it is on answers"
-        ) from None
+        message = f"git timed out after {_TIMEOUT_SECONDS}s"
+        raise RepositoryError(message, subject=str(directory), hint="check that the disk is responding") from None
 
 
-def _contents(output: IO[bytes], entries: list[TreeEntry], hint: str) -> Iterator[tuple[TreeEntry, bytes]]:
-    """What ``git cat-file --batch`` wrote, one file after the other."""
+def _parse_cat_file(output: IO[bytes], entries: list[TreeEntry], hint: str) -> Iterator[tuple[TreeEntry, bytes]]:
     total = 0
     for entry in entries:
         header = output.readline().split()
         size = int(header[2]) if len(header) == 3 else 0
         total += size
-        if total > _CONTENTS:
+        if total > _MAX_READ_BYTES:
             raise RepositoryError(
-                f"with this file, more than {_CONTENTS // MIB} MiB are to be read at once",
+                f"the total size of the files exceeds {_MAX_READ_BYTES // MIB} MiB",
                 subject=entry.path,
-                hint="give a smaller folder, or remove large files from it",
+                hint="remove large files, or use a smaller directory",
             )
         content = output.read(size + 1)[:-1]
         if len(header) != 3 or len(content) != size:
-            raise RepositoryError("git can't read this file", subject=entry.path, hint=hint)
+            raise RepositoryError("cannot read the file from git", subject=entry.path, hint=hint)
         yield entry, content
 
 
-def git_not_started(error: NotStartedError) -> RepositoryError:
-    if isinstance(error.__cause__, FileNotFoundError):
-        return RepositoryError("git is not installed on this host", hint="install git")
-    return RepositoryError(f"git can't be started: {error}")
+def _is_standalone_bare_repository(path: Path, subject: str) -> bool:
+    """Return True if the path is the root of a bare repository that is not inside a checkout.
 
-
-def _names_bare_repository(path: Path, folder: str) -> bool:
-    """Whether the folder is a bare repository of its own, and not one that somebody put into a checkout.
-
-    :raises RepositoryError: a git that does not know ``safe.bareRepository`` would take such a one, or it is git's own.
+    Raises:
+        RepositoryError: The path is inside a git directory, or in a bare repository inside a checkout. Versions of git
+            without `safe.bareRepository` would use such a repository.
     """
-    here = path.resolve()
-    places = [here, *here.parents]
-    top = next((place for place in places if os.path.lexists(place / ".git")), None)
-    below = places[: places.index(top)] if top else places
-    found = next((place for place in below if _looks_bare(place)), None)
-    if top and ".git" in here.relative_to(top).parts:
-        raise _git_s_own(folder)
-    if found and top:
+    path = path.resolve()
+    ancestors = [path, *path.parents]
+    checkout_root = next((directory for directory in ancestors if os.path.lexists(directory / ".git")), None)
+    candidates = ancestors[: ancestors.index(checkout_root)] if checkout_root else ancestors
+    bare_root = next(filter(_looks_like_git_directory, candidates), None)
+    if checkout_root and ".git" in path.relative_to(checkout_root).parts:
+        raise _build_git_directory_error(subject)
+    if bare_root and checkout_root:
         raise RepositoryError(
-            f"{found} is a bare repository inside of the checkout {top}",
-            subject=folder,
-            hint="remove it; a bare repository that you trust can be given as file:// URL",
+            f"{bare_root} is a bare repository inside the checkout {checkout_root}",
+            subject=subject,
+            hint="remove the bare repository, or use its file:// URL if you trust it",
         )
-    if found and found != here:
-        raise _git_s_own(folder)
-    return found is not None
+    if bare_root and bare_root != path:
+        raise _build_git_directory_error(subject)
+    return bare_root is not None
 
 
-def _looks_bare(folder: Path) -> bool:
-    """As git tells it, without a look into the files."""
-    names = ("commondir",) if os.path.lexists(folder / "commondir") else ("objects", "refs")
-    return all(os.path.lexists(folder / name) for name in ("HEAD", *names))
+def _looks_like_git_directory(directory: Path) -> bool:
+    """Check for the files by which git recognizes a git directory, without reading them."""
+    names = ("commondir",) if os.path.lexists(directory / "commondir") else ("objects", "refs")
+    return all(os.path.lexists(directory / name) for name in ("HEAD", *names))
 
 
-def _git_s_own(folder: str) -> RepositoryError:
-    return RepositoryError(
-        "is a folder of git's own", subject=folder, hint="give the checkout or the bare repository itself"
-    )
+def _build_git_directory_error(subject: str) -> RepositoryError:
+    hint = "use the path of the checkout or bare repository"
+    return RepositoryError("the path is an internal git directory", subject=subject, hint=hint)
 
 
-def two_meanings(subject: str, revision: str, names: Iterable[str]) -> RevisionError:
-    """The refusal to choose between refs of the same short name, as git would without a word."""
-    return RevisionError(
-        f"{revision} is a branch and a tag", subject=subject, hint=f"write {' or '.join(names)} as revision"
-    )
-
-
-def _commit(path: Path, folder: str, revision: str, *, bare: bool) -> str:
-    if revision and not COMMIT_ID.fullmatch(revision):
-        name = _BEFORE_A_STEP.match(revision)
-        wanted = [f"{kind}/{name[0] if name else revision}" for kind in ("refs/heads", "refs/tags")]
-        there = _text(run_git(path, "for-each-ref", "--format=%(refname)", *wanted, bare=bare)).splitlines()
-        if set(wanted) <= set(there):
-            raise two_meanings(folder, revision, wanted)
+def _resolve_commit(path: Path, subject: str, revision: str, *, bare: bool) -> str:
+    if revision and not COMMIT_ID_PATTERN.fullmatch(revision):
+        name = _REF_NAME.match(revision)
+        refs = [f"{namespace}/{name[0] if name else revision}" for namespace in ("refs/heads", "refs/tags")]
+        existing = run_git_text(path, "for-each-ref", "--format=%(refname)", *refs, bare=bare).splitlines()
+        if set(refs) <= set(existing):
+            raise build_ambiguous_revision_error(subject, revision, refs)
     try:
-        return _text(run_git(path, *_RESOLVE, f"{revision or 'HEAD'}^{{commit}}", bare=bare))
+        return run_git_text(path, *REV_PARSE_VERIFY, f"{revision or 'HEAD'}^{{commit}}", bare=bare)
     except RepositoryError as error:
         if revision:
-            raise RevisionError(
-                f"has no revision {revision}", subject=folder, hint="fetch it, or correct the revision"
-            ) from error
-        raise RepositoryError("has no commit yet", subject=folder, hint="commit the add-on files first") from error
-
-
-def _text(output: bytes) -> str:
-    """What git says, without the last line break; names of folders may be any bytes."""
-    return os.fsdecode(output).removesuffix("\n")
+            hint = "check the revision, or fetch it"
+            raise RevisionError(f'revision "{revision}" not found', subject=subject, hint=hint) from error
+        raise RepositoryError("the repository has no commits", subject=subject, hint="commit the files") from error

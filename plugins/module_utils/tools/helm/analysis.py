@@ -1,11 +1,11 @@
-"""What a Helm chart looks at beside its values, told from its text without rendering it.
+"""Static analysis of the inputs that a chart uses besides its values: capabilities, `lookup` and random data.
 
-That is the cluster, objects in it (``lookup``), and chance.
+The API versions of a cluster change with every new CRD. To keep cached renders valid, the render key includes only the
+capabilities that the chart uses. Most charts call `.Capabilities.APIVersions.Has` with a literal, and depend only on
+that API version. Any other use, such as a variable or a loop, makes the chart depend on the whole list.
 
-Charts look at the API list through ``.Capabilities.APIVersions.Has "group/version"``, nearly always with a literal.
-Then nothing but these entries counts; with anything else (a variable, ``printf``, a loop, all of ``.Capabilities``) the
-whole list does. All text counts that stands between double braces, since ``tpl`` makes templates of values and files:
-that errs on the safe side. What can't be seen is a chart that prints its whole context (``toYaml $``).
+All text between double braces is scanned, because `tpl` can turn values and files into templates. A chart that prints
+its whole context (`toYaml $`) is not detected.
 """
 
 from __future__ import annotations
@@ -15,100 +15,97 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-# What a render may ask about the cluster, and what one did ask: only that belongs into its render key.
-#
-# The API list of a cluster changes with every CustomResourceDefinition, also with those that the run itself brings. A
-# render that never looks at it must not be made again for that, so a source says what it looked at.
+_API_VERSIONS = re.compile(
+    r"""\bAPIVersions\b|(?:\.|["'`])Capabilities\b(?!\.(?:APIVersions|KubeVersion|HelmVersion)\b)"""
+)
+_STRING = r"""(?:"([^"\\{}]+)"|`([^`{}]+)`)"""
+_LITERAL_CHECK = re.compile(rf"\bAPIVersions\.Has\s+(?:{_STRING}|\(\s*{_STRING}\s*\))")
+_UPGRADE = re.compile(r"""\bIs(?:Install|Upgrade)\b|(?:\.|["'`])Release\b(?!\.(?:Name|Namespace|Service|Revision)\b)""")
+_RANDOM = re.compile(r"\b(?:rand\w+|gen\w*(?:Key|CA|Cert)\w*|uuidv4|htpasswd|bcrypt|encryptAES|shuffle|now|ago)\b")
+_CLOCK = re.compile(r"\b(?:now|ago|gen\w*(?:CA|Cert)\w*)\b")
+# Matches a call, but not a name such as `include "common.lookup"` or `.Values.lookup`.
+_LOOKUP = re.compile(r"""(?<![\w.$"'/-])lookup\b(?![\w.:=/-])""")
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterFacts:
-    """The cluster that an add-on is rendered for.
+class Capabilities:
+    """The cluster properties that an add-on is rendered for.
 
-    :param version: as the server says it, such as ``v1.37.2``.
-    :param api_versions: ``apps/v1`` and ``apps/v1/Deployment``, of all that is served and of what the add-ons that this
-        one depends on bring.
-    :param upgrade: whether the add-on was ever applied: Helm's ``.Release.IsUpgrade``.
+    Attributes:
+        kube_version: The version that the API server reports, such as `v1.37.2`.
+        api_versions: Entries such as `apps/v1` and `apps/v1/Deployment` that the cluster serves or that a dependency of
+            the add-on provides.
+        is_upgrade: The value of `.Release.IsUpgrade`.
     """
 
-    version: str
+    kube_version: str
     api_versions: frozenset[str] = frozenset()
-    upgrade: bool = False
+    is_upgrade: bool = False
 
-    def with_kinds(self, brought: Iterable[str]) -> ClusterFacts:
-        """The same cluster once these kinds are there."""
-        return ClusterFacts(self.version, self.api_versions | frozenset(brought), self.upgrade)
+    def with_api_versions(self, api_versions: Iterable[str]) -> Capabilities:
+        """Return a copy with additional API versions."""
+        return Capabilities(self.kube_version, self.api_versions | frozenset(api_versions), self.is_upgrade)
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
-    """What of the cluster a render depends on.
+class CapabilityUsage:
+    """The capabilities that a render depends on.
 
-    :param api_versions: the entries of the API list that it looks for, ``None`` when that may be any.
-    :param upgrade: whether it looks at ``.Release.IsInstall`` or ``.Release.IsUpgrade``.
-    :param brings: entries that its own kinds add to the API list; a second render finds them there.
+    Attributes:
+        api_versions: The API versions that the chart checks, or None if the chart may check any API version.
+        uses_is_upgrade: True if the chart reads `.Release.IsInstall` or `.Release.IsUpgrade`.
+        provided_api_versions: The API versions that the chart's own CRDs add.
     """
 
     api_versions: tuple[str, ...] | None = ()
-    upgrade: bool = False
-    brings: tuple[str, ...] = ()
+    uses_is_upgrade: bool = False
+    provided_api_versions: tuple[str, ...] = ()
 
-    def answers(self, cluster: ClusterFacts) -> dict[str, Any]:
-        """What this cluster says to that, as plain JSON; the same before and after its own kinds exist."""
-        served = cluster.with_kinds(self.brings).api_versions
-        listed = served if self.api_versions is None else served.intersection(self.api_versions)
-        return {"apiVersions": sorted(listed), "upgrade": cluster.upgrade if self.upgrade else None}
-
-
-_API_LIST = re.compile(r"""\bAPIVersions\b|(?:\.|["'`])Capabilities\b(?!\.(?:APIVersions|KubeVersion|HelmVersion)\b)""")
-_TEXT = r"""(?:"([^"\\{}]+)"|`([^`{}]+)`)"""
-_LITERAL = re.compile(rf"\bAPIVersions\.Has\s+(?:{_TEXT}|\(\s*{_TEXT}\s*\))")
-_UPGRADE = re.compile(r"""\bIs(?:Install|Upgrade)\b|(?:\.|["'`])Release\b(?!\.(?:Name|Namespace|Service|Revision)\b)""")
-_CHANCE = re.compile(r"\b(?:rand\w+|gen\w*(?:Key|CA|Cert)\w*|uuidv4|htpasswd|bcrypt|encryptAES|shuffle|now|ago)\b")
-"""Functions of Helm's templates that yield something else each time."""
-_CLOCK = re.compile(r"\b(?:now|ago|gen\w*(?:CA|Cert)\w*)\b")
-_LOOKUP = re.compile(r"""(?<![\w.$"'/-])lookup\b(?![\w.:=/-])""")
-"""A call, not a part of a name as in ``include "common.lookup"`` or ``.Values.lookup``."""
+    def evaluate(self, capabilities: Capabilities) -> dict[str, Any]:
+        """Return the used capabilities as JSON data that does not change when the chart's CRDs are installed."""
+        served = capabilities.with_api_versions(self.provided_api_versions).api_versions
+        used = served if self.api_versions is None else served.intersection(self.api_versions)
+        return {"apiVersions": sorted(used), "upgrade": capabilities.is_upgrade if self.uses_is_upgrade else None}
 
 
-def asked_by(texts: Iterable[str]) -> Asked:
-    """The questions of a chart with these files (those of its subcharts included) and values."""
+def detect_capability_usage(templates: Iterable[str]) -> CapabilityUsage:
+    """Return the capabilities used by the files and values of a chart and its subcharts."""
     literals: set[str] = set()
-    anything = upgrade = False
-    for text in map(_actions, texts):
-        found = _LITERAL.findall(text)
-        literals.update(next(filter(None, groups)) for groups in found)
-        anything = anything or len(_API_LIST.findall(text)) > len(found)
-        upgrade = upgrade or bool(_UPGRADE.search(text))
-    return Asked(None if anything else tuple(sorted(literals)), upgrade)
+    uses_any_version = uses_is_upgrade = False
+    for text in map(_extract_actions, templates):
+        matches = _LITERAL_CHECK.findall(text)
+        literals.update(next(filter(None, groups)) for groups in matches)
+        uses_any_version = uses_any_version or len(_API_VERSIONS.findall(text)) > len(matches)
+        uses_is_upgrade = uses_is_upgrade or bool(_UPGRADE.search(text))
+    return CapabilityUsage(None if uses_any_version else tuple(sorted(literals)), uses_is_upgrade)
 
 
-def may_be_random(texts: Iterable[str]) -> bool:
-    """Whether two renders of a chart with these files and values can differ."""
-    return any(_CHANCE.search(_actions(text)) for text in texts)
+def uses_nondeterministic_functions(templates: Iterable[str]) -> bool:
+    """Return True if two renders of the same input can differ."""
+    return any(_RANDOM.search(_extract_actions(text)) for text in templates)
 
 
-def asks_the_clock(texts: Iterable[str]) -> bool:
-    """Whether two renders of such a chart can be the same only because they are made at the same time."""
-    return any(_CLOCK.search(_actions(text)) for text in texts)
+def uses_current_time(templates: Iterable[str]) -> bool:
+    """Return True if the output can depend on the current time."""
+    return any(_CLOCK.search(_extract_actions(text)) for text in templates)
 
 
-def looks_up(texts: Iterable[str]) -> bool:
-    """Whether a chart with these files and values reads objects of the cluster with ``lookup``."""
-    return any(_LOOKUP.search(_actions(text)) for text in texts)
+def uses_lookup(templates: Iterable[str]) -> bool:
+    """Return True if a template calls `lookup` to read objects from the cluster."""
+    return any(_LOOKUP.search(_extract_actions(text)) for text in templates)
 
 
-def _actions(text: str) -> str:
-    """What stands between double braces, without comments. Each step goes forward: a text of braces takes no time."""
-    found = []
+def _extract_actions(text: str) -> str:
+    """Return the text between double braces, without comments, in linear time."""
+    actions = []
     position = text.find("{{")
     while position >= 0:
-        comment = text[position + 2 : position + 10].lstrip("- \t\r\n").startswith("/*")
-        end = text.find("*/" if comment else "}}", position)
+        is_comment = text[position + 2 : position + 10].lstrip("- \t\r\n").startswith("/*")
+        end = text.find("*/" if is_comment else "}}", position)
         if end < 0:
-            found.append(text[position:])
+            actions.append(text[position:])
             break
-        if not comment:
-            found.append(text[position:end])
+        if not is_comment:
+            actions.append(text[position:end])
         position = text.find("{{", end)
-    return "\n".join(found)
+    return "\n".join(actions)

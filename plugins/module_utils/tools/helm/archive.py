@@ -1,163 +1,153 @@
-"""Reads the text files of a chart: a folder or an archive, with the archives of subcharts in it.
+"""Read the files of a chart directory or archive, including the archives of its subcharts.
 
-Archives are anybody's. They are read here as Helm reads them or not at all, so that nothing is in one that only Helm
-sees: what is rare in a tar file, and what readers of tar files disagree on, is refused.
+Archives are untrusted. They are read in memory and never extracted, and links in them are ignored. Tar features that
+Python and Go interpret differently are rejected, so that an archive cannot contain a file that only Helm sees.
 """
 
 from __future__ import annotations
 
+import io
 import os
 import posixpath
 import re
+import tarfile
 import zlib
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from ...common.errors import RenderError
 
-MOST_BYTES = 100 * 1024 * 1024
-"""Helm's own limit for what an archive unpacks to; here for all archives of a chart together."""
+MAX_CHART_BYTES = 100 * 1024 * 1024
+"""Helm's limit for a decompressed archive. Here it applies to all archives of a chart together."""
 
-_DEEPEST = 5
-_ARCHIVES = (".tgz", ".tar.gz")
-_BLOCK = 512
-_FILE, _LINK, _FOLDER, _LONG_NAME, _PAX, _GLOBAL_PAX = b"0\0", b"12", b"5", b"L", b"x", b"g"
-_LONGEST_EXTENSION = 1024 * 1024
-"""Go's limit for a long name, and a PAX header."""
+_MAX_DEPTH = 5
+_MAX_EXTENSION_BYTES = 1024 * 1024  # Go's limit for a long name or a PAX header.
+_PAX_TYPES = (tarfile.XHDTYPE, tarfile.XGLTYPE)
+_EXTENSION_TYPES = (*_PAX_TYPES, tarfile.GNUTYPE_LONGNAME)
+_MEMBER_TYPES = (tarfile.REGTYPE, tarfile.AREGTYPE, tarfile.DIRTYPE, tarfile.LNKTYPE, tarfile.SYMTYPE)
 
 
-def chart_texts(chart: Path) -> Iterator[tuple[str, str]]:
-    """Name and content of every file; bytes that are no text come out as replacement characters.
+def iter_chart_files(chart_path: Path) -> Iterator[tuple[str, str]]:
+    """Yield the name and content of every file, because `tpl` can use any file as a template.
 
-    Documentation is among them: a chart can make a template of any file.
+    Invalid UTF-8 is decoded to replacement characters.
 
-    :raises RenderError: an archive is broken, or unpacks to more than Helm accepts.
+    Raises:
+        RenderError: An archive is corrupt, too large or nested too deeply.
     """
-    budget = _Budget()
-    if chart.is_file():
-        yield from budget.of_archive(chart.read_bytes(), chart.name, 1)
+    reader = _ChartReader()
+    if chart_path.is_file():
+        yield from reader.read_archive(chart_path.name, chart_path.read_bytes(), 1)
         return
-    seen = set()
-    # Helm follows links to folders.
-    for folder, folders, files in os.walk(chart, followlinks=True):
-        place = Path(folder).resolve()
-        if place in seen:
-            folders.clear()
+    visited = set()
+    # Helm follows symlinks to directories.
+    for directory, subdirectories, files in os.walk(chart_path, followlinks=True):
+        real_path = Path(directory).resolve()
+        if real_path in visited:
+            subdirectories.clear()
             continue
-        seen.add(place)
-        folders.sort()
-        for path in (Path(folder, name) for name in sorted(files)):
+        visited.add(real_path)
+        subdirectories.sort()
+        for path in (Path(directory, name) for name in sorted(files)):
             if path.is_file():
-                yield from budget.texts(str(path.relative_to(chart)), path.read_bytes(), 0)
+                yield from reader.read_file(str(path.relative_to(chart_path)), path.read_bytes(), 0)
 
 
-def unzipped(content: bytes, most: int) -> bytes:
-    """What a gzip file holds.
+def decompress_gzip(content: bytes, max_bytes: int) -> bytes:
+    """Decompress a single gzip stream.
 
-    :raises EOFError, zlib.error: it is broken. :raises RenderError: it holds more than ``most`` bytes.
+    Raises:
+        EOFError: The stream is truncated or followed by more data.
+        zlib.error: The stream is corrupt.
+        RenderError: The result is larger than `max_bytes`.
     """
     stream = zlib.decompressobj(wbits=zlib.MAX_WBITS | 16)
-    found = stream.decompress(content, most + 1)
-    if len(found) > most:
-        raise RenderError("unpacks to more than 100 MiB")
+    data = stream.decompress(content, max_bytes + 1)
+    if len(data) > max_bytes:
+        raise RenderError("the decompressed chart is larger than 100 MiB")
     if not stream.eof or stream.unused_data:
         raise EOFError
-    return found
+    return data
 
 
-class _Budget:
-    """What the archives of one chart may still unpack to."""
+class _ChartReader:
+    """A reader that enforces one size limit across nested archives."""
 
     def __init__(self) -> None:
-        self._left = MOST_BYTES
+        self._remaining_bytes = MAX_CHART_BYTES
 
-    def texts(self, name: str, content: bytes, depth: int) -> Iterator[tuple[str, str]]:
-        if name.endswith(_ARCHIVES):
-            yield from self.of_archive(content, name, depth + 1)
+    def read_file(self, name: str, content: bytes, depth: int) -> Iterator[tuple[str, str]]:
+        if name.endswith((".tgz", ".tar.gz")):
+            yield from self.read_archive(name, content, depth + 1)
         else:
             yield name, content.decode("utf-8", "replace")
 
-    def of_archive(self, content: bytes, name: str, depth: int) -> Iterator[tuple[str, str]]:
-        if depth > _DEEPEST:
-            raise RenderError(f"is an archive in more than {_DEEPEST} others", subject=name)
+    def read_archive(self, name: str, content: bytes, depth: int) -> Iterator[tuple[str, str]]:
+        if depth > _MAX_DEPTH:
+            raise RenderError(f"chart archives are nested more than {_MAX_DEPTH} levels deep", subject=name)
         try:
-            tar = unzipped(content, self._left)
-            self._left -= len(tar)
-            members = list(_members(tar))
-        except (zlib.error, EOFError, ValueError) as error:
-            raise RenderError("is no whole chart archive", subject=name) from error
+            data = decompress_gzip(content, self._remaining_bytes)
+            self._remaining_bytes -= len(data)
+            files = list(_read_tar(data))
+        except (zlib.error, tarfile.TarError, EOFError, ValueError, RecursionError) as error:
+            raise RenderError("the file is not a valid chart archive", subject=name) from error
         except RenderError as error:
-            raise error.about(subject=name) from None
-        for member, text in members:
-            yield from self.texts(member, text, depth)
+            raise error.with_context(subject=name) from None
+        for file_name, file_content in files:
+            yield from self.read_file(file_name, file_content, depth)
 
 
-def _members(tar: bytes) -> Iterator[tuple[str, bytes]]:
-    """Name and content of every file.
-
-    :raises ValueError: it is no tar file, or has what is rare in one.
-    """
-    position, name = 0, b""
-    while any(header := tar[position : position + _BLOCK]):
-        kind, extended = header[156:157], name
-        # Helm finds no content in links and folders, whatever their size is said to be.
-        size = 0 if kind in _LINK + _FOLDER else _octal(header[124:136])
-        position += _BLOCK
-        content = tar[position : position + size]
-        position += -(-size // _BLOCK) * _BLOCK
-        if len(header) < _BLOCK or len(content) < size or not _is_header(header):
-            raise ValueError("broken")
-        name = b""
-        if kind in _LONG_NAME + _PAX + _GLOBAL_PAX:
-            if extended or size > _LONGEST_EXTENSION:
-                raise ValueError("a name is given twice, or has no end")
-            if kind != _GLOBAL_PAX:
-                name = _text(content) if kind == _LONG_NAME else _pax_path(content)
-        elif kind in _FILE:
-            prefix = _text(header[345:500]) if header[257:263] == b"ustar\0" else b""
-            found = extended or posixpath.join(prefix, _text(header[:100]))
-            if not found.endswith(b"/"):
-                yield posixpath.normpath(found.decode("utf-8", "replace").replace("\\", "/")), content
-            elif content:
-                raise ValueError("a folder with content")
-        elif kind not in _LINK + _FOLDER:
-            raise ValueError("neither file nor folder nor link")
-    if position > len(tar):
-        raise ValueError("broken")
+def _read_tar(data: bytes) -> Iterator[tuple[str, bytes]]:
+    with tarfile.TarFile(fileobj=io.BytesIO(data), tarinfo=_StrictTarInfo, encoding="utf-8", errors="replace") as tar:
+        for member in filter(tarfile.TarInfo.isreg, tar):
+            if not member.name.endswith("/"):
+                content = data[member.offset_data : member.offset_data + member.size]
+                yield posixpath.normpath(member.name.replace("\\", "/")), content
+            elif member.size:
+                raise ValueError("directory with content")
+        # tarfile treats an invalid header as the end of the archive.
+        if any(data[tar.offset : tar.offset + tarfile.BLOCKSIZE]):
+            raise ValueError("invalid header")
 
 
-def _is_header(header: bytes) -> bool:
-    return sum(header) - sum(header[148:156]) + 8 * ord(" ") == _octal(header[148:156])
+class _StrictTarInfo(tarfile.TarInfo):
+    """A tar member that is validated before tarfile acts on its header."""
 
-
-def _octal(field: bytes) -> int:
-    """:raises ValueError: also when it is a number below zero, or one of more than 8 GiB."""
-    digits = field.strip(b" \0")
-    if not re.fullmatch(rb"[0-7]*", digits):
-        raise ValueError("no number")
-    return int(digits or b"0", 8)
-
-
-def _text(field: bytes) -> bytes:
-    return field.partition(b"\0")[0]
-
-
-def _pax_path(records: bytes) -> bytes:
-    """The name in a PAX header, empty when there is none.
-
-    :raises ValueError: it says where content is, too, or is no such header.
-    """
-    position, found = 0, {b"path": b""}
-    while position < len(records):
-        length = int(records[position : records.index(b" ", position)])
-        key, _, value = records[position : position + max(length, 0)].partition(b" ")[2].partition(b"=")
+    def _proc_member(self, tar: Any) -> tarfile.TarInfo:
+        """Override the hook that tarfile provides for subclasses."""
+        data, start = tar.fileobj.getvalue(), self.offset + tarfile.BLOCKSIZE
+        header = data[self.offset : start]
         if (
-            position + length > len(records)
-            or not value.endswith(b"\n")
-            or key == b"size"
-            or key.startswith(b"GNU.sparse.")
+            self.type not in _MEMBER_TYPES + _EXTENSION_TYPES
+            # A negative size makes tarfile loop forever.
+            or not re.fullmatch(rb"[0-7]*", header[124:136].strip(b" \0"))
+            # Unlike Go, tarfile applies the name prefix in every format, and detects directories by the short name.
+            or (header[345] and header[257:263] != b"ustar\0")
+            or (self.size and header[156:157] != self.type)
+            or (self.type in _EXTENSION_TYPES and self.size > _MAX_EXTENSION_BYTES)
         ):
-            raise ValueError("not read here")
-        found[key] = value[:-1]
-        position += length
-    return found[b"path"]
+            raise ValueError("unsupported header")
+        end = start + self.size + -self.size % tarfile.BLOCKSIZE
+        path = _parse_pax_path(data[start : start + self.size]) if self.type in _PAX_TYPES else ""
+        if (path or self.type == tarfile.GNUTYPE_LONGNAME) and data[end + 156 : end + 157] in _EXTENSION_TYPES:
+            raise ValueError("member with two names")
+        if self.type not in _PAX_TYPES:
+            return super()._proc_member(tar)  # type: ignore[misc, no-any-return]
+        tar.fileobj.seek(end)
+        member = self.fromtarfile(tar)
+        if path and self.type == tarfile.XHDTYPE:
+            member.name = path
+        return member
+
+
+def _parse_pax_path(records: bytes) -> str:
+    """Return the path in a PAX header. tarfile's parser takes quadratic time before Python 3.11.10 (CVE-2024-6232)."""
+    position, path = 0, b""
+    while position < len(records):
+        end = position + int(records[position : records.index(b" ", position)])
+        key, _, value = records[position : max(position, end)].partition(b" ")[2].partition(b"=")
+        if end > len(records) or not value.endswith(b"\n") or key == b"size" or key.startswith(b"GNU.sparse."):
+            raise ValueError("unsupported PAX record")
+        position, path = end, value[:-1] if key == b"path" else path
+    return path.decode("utf-8", "replace")

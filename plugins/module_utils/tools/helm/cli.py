@@ -1,10 +1,9 @@
-"""Runs helm: charts of chart repositories, whether a chart folder is complete, and what a chart renders to.
+"""Run helm to download charts, check dependencies and render templates.
 
-Never ``helm dependency build``: where that goes is up to the chart, to any folder of this host.
+Each call gets a temporary Helm home, so the user's plugins, repositories, cache and kubeconfig have no effect. Only the
+credentials of a chart repository are copied from the user's configuration.
 
-Each call has a home of its own that goes with it, so that nothing of the user's set-up takes part: no plugin, no
-repository, no cache, no cluster. What is taken is the login of a repository, see ``chart_logins``, and for charts that
-read the cluster while they render the login that the run gives.
+`helm dependency build` is never run, because a chart can make it access any directory on the host.
 """
 
 from __future__ import annotations
@@ -21,249 +20,259 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ...common.cache import CacheFolder
+from ...common.cache import CacheDirectory
 from ...common.errors import AddonError, RenderError
-from ...common.executable import Output, Program, ProgramError, TimeLimitError
-from .analysis import ClusterFacts
-from .errors import cluster_fault, download_error, template_error, without_notes
-from .repository import ChartError, ChartIndex, IndexEntry, login_for, may_be_asked
+from ...common.executable import CommandError, CommandOutput, CommandTimeoutError, Executable
+from .analysis import Capabilities
+from .errors import parse_cluster_failure, parse_download_error, parse_template_error, strip_cluster_notices
+from .repository import ChartDownloadError, ChartIndex, IndexEntry, is_allowed_chart_url, load_repository_credentials
 
-_MINIMUM_VERSION = (3, 17)
-"""The first version with ``helm template --take-ownership``."""
-_KEPT = frozenset({"PATH", "HOME", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR"})
-_PROXIES = frozenset({"http_proxy", "https_proxy", "no_proxy", "all_proxy"})
-_REPOSITORY = "r"
-_API_VERSIONS_PER_ARGUMENT = 200
-"""One argument of a program may have 128 KiB."""
+_MINIMUM_VERSION = (3, 17)  # The first version with `helm template --take-ownership`.
+_INHERITED_VARIABLES = frozenset({"PATH", "HOME", "TMPDIR", "SSL_CERT_FILE", "SSL_CERT_DIR"})
+_PROXY_VARIABLES = frozenset({"http_proxy", "https_proxy", "no_proxy", "all_proxy"})
+_REPOSITORY_NAME = "r"
+_API_VERSIONS_PER_ARGUMENT = 200  # Linux limits one argument to 128 KiB.
 _API_VERSION = re.compile(r"[A-Za-z0-9./_-]+")
 
 
-class ClusterFaultError(RenderError):
-    """A chart can't be rendered with the cluster connected, and the cluster is why: a kind or a right is missing."""
+class ClusterLookupError(RenderError):
+    """A render with cluster access failed for a permanent reason, such as a missing kind or permission."""
 
 
-def unanswered(reason: str, chart: str = "") -> RenderError:
-    """Nothing is known of the cluster then, so that no render stands for this one."""
-    message = f"the chart asks the cluster (lookup), which gives no answer: {reason}"
-    return RenderError(message, subject=chart, hint="try again")
+def build_cluster_unavailable_error(reason: str, chart: str = "") -> RenderError:
+    """Return the error for a temporary cluster failure. The caller must not fall back to an offline render."""
+    message = f'the chart uses the "lookup" function, but the cluster is unavailable: {reason}'
+    return RenderError(message, subject=chart, hint="try again later")
 
 
 @dataclass(frozen=True, slots=True)
-class Connection:
-    """The cluster for a render that reads it.
+class ClusterConnection:
+    """Cluster access for a chart that calls `lookup`.
 
-    :param kubeconfig: a file with a login that needs nothing else.
-    :param user: the account to act as; empty for that of the login.
-    :param secrets: texts of it that no message may repeat.
+    Attributes:
+        kubeconfig: A self-contained kubeconfig file.
+        impersonated_user: The user to impersonate, or an empty string.
+        secrets: The credentials to redact from messages.
     """
 
     kubeconfig: Path
-    user: str
+    impersonated_user: str
     secrets: frozenset[str] = field(repr=False)
 
 
 @dataclass(frozen=True, slots=True)
 class Helm:
-    """:param work: where temporary files go; some hold logins."""
+    """A helm binary and its cache.
 
-    program: Program
-    cache: CacheFolder
-    work: Path
+    Attributes:
+        work_dir: A private directory for temporary files, which can contain credentials.
+    """
 
-    def version(self) -> str:
-        """Return the version, such as ``v4.3.1``. Call this before any other method.
+    binary: Executable
+    cache: CacheDirectory
+    work_dir: Path
+
+    def get_version(self) -> str:
+        """Return the version, such as `v4.3.1`. Call this before any other method.
 
         Raises:
             RenderError: The binary is not helm, or is too old.
         """
-        environment = _environment(self.work)
-        version = self.program.version(
-            self.cache, "version", "--template", "{{.Version}}", environment=environment, folder=self.work
+        environment = _build_environment(self.work_dir)
+        version = self.binary.get_version(
+            self.cache, "version", "--template", "{{.Version}}", environment=environment, cwd=self.work_dir
         )
-        self.program.require(version, _MINIMUM_VERSION)
+        self.binary.require_version(version, _MINIMUM_VERSION)
         return version
 
-    def chart(self, repo: str, chart: str, version: str, progress: Callable[[str], None]) -> bytes:
-        """The archive of exactly this version, downloaded unless it is in the cache.
+    def pull_chart(self, repo: str, chart: str, version: str, on_progress: Callable[[str], None]) -> bytes:
+        """Return the archive of exactly this chart version, from the cache or the repository.
 
-        :raises ChartError: it can't be had, or is not the one that the repository's index is about.
-        :raises AddonError: the index is no YAML, a login on this host can't be read, or helm does not run to its end.
+        Raises:
+            ChartDownloadError: The download failed, or the archive does not match the index.
+            AddonError: The index or the user's repository configuration is invalid, or helm timed out.
         """
         repo = repo.rstrip("/")
-        if not may_be_asked(repo):
-            message = "charts can be had from https:// only in this version"
-            raise ChartError(message, part="repo", subject=repo, hint="use its chart repository")
+        if not is_allowed_chart_url(repo):
+            message = "only https:// chart repositories are supported"
+            raise ChartDownloadError(message, invalid_field="repo", subject=repo, hint="use an https:// URL")
         key = hashlib.sha256(json.dumps([repo, chart, version]).encode()).hexdigest()
         archive = self.cache.read("charts", key)
         if archive is None:
-            progress(f"downloading the chart {chart} {version} from {repo}")
-            with _about(repo):
+            on_progress(f"downloading chart {chart} {version} from {repo}")
+            with _default_subject(repo):
                 archive = self._download(repo, chart, version)
             self.cache.write("charts", key, archive)
         return archive
 
-    def check_dependencies(self, chart: Path, names: Collection[str]) -> None:
-        """Have helm itself look whether all that a chart folder depends on is in ``charts/``, in a version that fits.
+    def check_dependencies(self, chart_dir: Path, dependency_names: Collection[str]) -> None:
+        """Check that `charts/` contains a matching version of every dependency.
 
-        Helm renders a chart without a dependency of another version, and says nothing.
-        :param names: what it depends on.
-        :raises RenderError: one is not there, or not as ``Chart.yaml`` wants it.
+        `helm template` silently skips a dependency whose version does not match.
+
+        Raises:
+            RenderError: A dependency is missing or does not match `Chart.yaml`.
         """
-        with _about(chart.name), self._home() as home:
+        with _default_subject(chart_dir.name), self._home() as home:
             try:
-                listed = home.run("dependency", "list", "--max-col-width", "0", "--", str(chart)).text
-            except ProgramError as error:
-                raise template_error(error.errors.replace(f"{chart.parent}/", "")) from error
-            table = listed.partition("\n\n")[0].splitlines()[1:]
-            found = [(cells[0].strip(), cells[-1].strip()) for cells in (line.split("\t") for line in table)]
-            counted = Counter(name for name, _ in found)
-            found += [(name, "not known to helm") for name in sorted(set(names) - counted.keys())]
-            for name, status in found:
-                # Helm says so when a chart is wanted in two versions, and renders both.
-                if status not in ("ok", "unpacked") and not (status == "too many matches" and counted[name] > 1):
+                output = home.run("dependency", "list", "--max-col-width", "0", "--", str(chart_dir)).stdout
+            except CommandError as error:
+                raise parse_template_error(error.stderr.replace(f"{chart_dir.parent}/", "")) from error
+            table = output.partition("\n\n")[0].splitlines()[1:]
+            statuses = [(cells[0].strip(), cells[-1].strip()) for cells in (line.split("\t") for line in table)]
+            counts = Counter(name for name, _ in statuses)
+            statuses += [(name, "not listed by helm") for name in sorted(set(dependency_names) - counts.keys())]
+            for name, status in statuses:
+                # Helm reports "too many matches" for two aliased versions of a chart, but renders both.
+                if status not in ("ok", "unpacked") and not (status == "too many matches" and counts[name] > 1):
                     raise RenderError(
-                        f"the dependency {name} is not as it should be in charts/: {status}",
-                        subject=f"{chart.name}/Chart.yaml",
+                        f"dependency {name} in charts/ does not match Chart.yaml: {status}",
+                        subject=f"{chart_dir.name}/Chart.yaml",
                         hint="run helm dependency update, and commit Chart.lock or charts/",
                     )
 
     def template(
         self,
-        chart: Path,
+        chart_path: Path,
         *,
-        release: str,
+        release_name: str,
         namespace: str,
         values_files: Sequence[Path],
-        cluster: ClusterFacts,
-        check_values: bool = True,
+        capabilities: Capabilities,
+        validate_values: bool = True,
         secrets: Collection[str] = (),
-        connection: Connection | None = None,
-        helm3: bool = False,
-    ) -> Output:
-        """Render a chart folder or archive for a cluster.
+        connection: ClusterConnection | None = None,
+        is_helm3: bool = False,
+    ) -> CommandOutput:
+        """Render a chart directory or archive. Later values files override earlier ones.
 
-        Connected, ``lookup`` finds what is there, and helm takes version and API list from the cluster itself.
+        With a `connection`, `lookup` reads live objects and helm discovers the capabilities from the cluster. The
+        `secrets` are redacted from errors. Disable `validate_values` if a schema has external references.
 
-        :param values_files: later ones win.
-        :param check_values: against the schemas in the chart, which Helm follows wherever they lead.
-        :param secrets: texts that no message may repeat.
-        :param connection: without one, the cluster is not asked.
-        :param helm3: true if the binary is Helm 3.
-        :raises ClusterFaultError: connected only: it may not be asked, or does not have what the chart needs.
-        :raises RenderError: one line with template and line; connected, also that the cluster does not answer.
+        Raises:
+            ClusterLookupError: The cluster denied a request or does not serve a kind that the chart needs.
+            RenderError: The chart or its values are invalid, or the cluster is unavailable.
         """
         arguments = ["--namespace", namespace, "--include-crds"]
         if connection:
-            # What it renders is not sent, so it needs no validation. Objects that are there are no other release's.
+            # Helm does not apply the output, so skip its schema validation and its ownership check of live objects.
             arguments += ["--dry-run=server", "--disable-openapi-validation", "--take-ownership"]
-            if helm3:
+            if is_helm3:
                 # Without this flag, Helm 3 runs lookup but takes .Capabilities from its built-in defaults.
                 arguments.append("--validate")
             arguments += ["--kubeconfig", str(connection.kubeconfig)]
-            if connection.user:
-                arguments += ["--kube-as-user", connection.user]
+            if connection.impersonated_user:
+                arguments += ["--kube-as-user", connection.impersonated_user]
         else:
-            arguments += ["--kube-version", cluster.version]
-            # Names of custom resources are anybody's.
-            served = sorted(filter(_API_VERSION.fullmatch, cluster.api_versions))
+            arguments += ["--kube-version", capabilities.kube_version]
+            # CRD names are untrusted, and a comma would add another entry.
+            served = sorted(filter(_API_VERSION.fullmatch, capabilities.api_versions))
             for start in range(0, len(served), _API_VERSIONS_PER_ARGUMENT):
                 arguments += ["--api-versions", ",".join(served[start : start + _API_VERSIONS_PER_ARGUMENT])]
-        if cluster.upgrade:
+        if capabilities.is_upgrade:
             arguments.append("--is-upgrade")
-        if not check_values:
+        if not validate_values:
             arguments.append("--skip-schema-validation")
         for file in values_files:
             arguments += ["--values", str(file)]
-        with _about(chart.name.removesuffix(".tgz")), self._home() as home:
+        with _default_subject(chart_path.name.removesuffix(".tgz")), self._home() as home:
             try:
-                output = home.run("template", *arguments, "--", release, str(chart), connected=bool(connection))
-            except TimeLimitError as error:
+                output = home.run(
+                    "template", *arguments, "--", release_name, str(chart_path), connected=bool(connection)
+                )
+            except CommandTimeoutError as error:
                 if connection:
-                    error.message += "; the chart asks the cluster (lookup), which may be slow to answer"
+                    error.message += '; the chart uses the "lookup" function, so a slow API server can be the cause'
                 raise
-            except ProgramError as error:
-                text = error.errors
-                for folder in {str(path.parent) for path in (chart, *values_files)}:
-                    text = text.replace(f"{folder}/", "")
-                hidden = [*secrets, *(connection.secrets if connection else ())]
-                if connection and (fault := cluster_fault(text, hidden)):
-                    raise (ClusterFaultError(fault.text) if fault.lasting else unanswered(fault.text)) from error
-                raise template_error(text, hidden) from error
-        return Output(output.text, without_notes(output.errors)) if connection else output
+            except CommandError as error:
+                text = error.stderr
+                for directory in {str(path.parent) for path in (chart_path, *values_files)}:
+                    text = text.replace(f"{directory}/", "")
+                all_secrets = [*secrets, *(connection.secrets if connection else ())]
+                if connection and (failure := parse_cluster_failure(text, all_secrets)):
+                    raise (
+                        ClusterLookupError(failure.message)
+                        if failure.permanent
+                        else build_cluster_unavailable_error(failure.message)
+                    ) from error
+                raise parse_template_error(text, all_secrets) from error
+        return CommandOutput(output.stdout, strip_cluster_notices(output.stderr)) if connection else output
 
     def _download(self, repo: str, chart: str, version: str) -> bytes:
         with self._home() as home:
-            login = home.add_repository(repo)
-            entry = home.index(repo).find(chart, version)
-            home.keep_only(entry)
+            credentials = home.add_repository(repo)
+            entry = home.download_index(repo).get_entry(chart, version)
+            home.restrict_index(entry)
             target = home.path / "archive"
             target.mkdir()
             arguments = ["--version", version, "--destination", str(target)]
-            if login.get("insecure_skip_tls_verify"):
-                # Of the entry in repositories.yaml, helm takes this for the index alone.
+            if credentials.get("insecure_skip_tls_verify"):
+                # Helm applies this setting from repositories.yaml only to the index download.
                 arguments.append("--insecure-skip-tls-verify")
             try:
-                home.run("pull", *arguments, "--", f"{_REPOSITORY}/{chart}")
-            except ProgramError as error:
-                raise download_error(error.errors, index=False) from error
+                home.run("pull", *arguments, "--", f"{_REPOSITORY_NAME}/{chart}")
+            except CommandError as error:
+                raise parse_download_error(error.stderr.replace(f"{home.path}/", ""), is_index=False) from error
             archive = next(target.iterdir()).read_bytes()
-        entry.check(archive)
+        entry.verify_archive(archive)
         return archive
 
     @contextmanager
     def _home(self) -> Iterator[_Home]:
-        with tempfile.TemporaryDirectory(prefix="helm-", dir=self.work) as folder:
-            yield _Home(self.program, Path(folder))
+        with tempfile.TemporaryDirectory(prefix="helm-", dir=self.work_dir) as directory:
+            yield _Home(self.binary, Path(directory))
 
 
 @dataclass(frozen=True, slots=True)
 class _Home:
-    """A home for calls of helm, in which it knows one chart repository at most."""
+    """A temporary Helm home with at most one chart repository."""
 
-    program: Program
+    binary: Executable
     path: Path
 
     def add_repository(self, url: str) -> dict[str, Any]:
-        """The fields of ``repositories.yaml`` that log in to it."""
-        login = login_for(url)
+        """Configure the repository and return its credentials."""
+        credentials = load_repository_credentials(url)
         file = self.path / "repositories.yaml"
         file.touch(mode=0o600)
-        file.write_text(json.dumps({"apiVersion": "", "repositories": [{"name": _REPOSITORY, "url": url, **login}]}))
-        return login
+        file.write_text(
+            json.dumps({"apiVersion": "", "repositories": [{"name": _REPOSITORY_NAME, "url": url, **credentials}]})
+        )
+        return credentials
 
-    def run(self, *arguments: str, connected: bool = False) -> Output:
-        environment = _environment(self.path, proxies=not connected)
-        return self.program.run(*arguments, environment=environment, folder=self.path)
+    def run(self, *arguments: str, connected: bool = False) -> CommandOutput:
+        environment = _build_environment(self.path, proxies=not connected)
+        return self.binary.run(*arguments, environment=environment, cwd=self.path)
 
-    def index(self, url: str) -> ChartIndex:
-        """Download the index of the repository.
-
-        :raises RenderError: it can't be had.
-        """
+    def download_index(self, url: str) -> ChartIndex:
         try:
             self.run("repo", "update")
-        except ProgramError as error:
-            # Helm says on standard output why it can't have an index.
-            text = f"{error.errors}\n{error.text}"
+        except CommandError as error:
+            # Helm prints the cause on stdout.
+            text = f"{error.stderr}\n{error.stdout}".replace(f"{self.path}/", "")
             match = re.search(r'from the "\w+" chart repository \(.*?\):\n\t(.*)', text)
-            raise download_error(match[1] if match else text, index=True) from error
-        return ChartIndex.read(self._index.read_bytes(), url)
+            raise parse_download_error(match[1] if match else text, is_index=True) from error
+        return ChartIndex.parse(self._index_file.read_bytes(), url)
 
-    def keep_only(self, entry: IndexEntry) -> None:
-        """Leave helm no other choice, and a large index needs not be read again."""
-        self._index.write_text(json.dumps({"apiVersion": "v1", "entries": {entry.chart: [entry.to_json()]}}))
+    def restrict_index(self, entry: IndexEntry) -> None:
+        """Reduce the index to one entry, so that helm cannot pick another version or parse a large index again."""
+        self._index_file.write_text(json.dumps({"apiVersion": "v1", "entries": {entry.chart: [entry.to_json()]}}))
 
     @property
-    def _index(self) -> Path:
-        return self.path / "cache" / "repository" / f"{_REPOSITORY}-index.yaml"
+    def _index_file(self) -> Path:
+        return self.path / "cache" / "repository" / f"{_REPOSITORY_NAME}-index.yaml"
 
 
-def _environment(home: Path, *, proxies: bool = True) -> dict[str, str]:
-    """:param proxies: those of this process; a kubeconfig has its own, or means that there is to be none."""
-    taken = _PROXIES if proxies else frozenset()
-    kept = {name: value for name, value in os.environ.items() if name in _KEPT or name.lower() in taken}
+def _build_environment(home: Path, *, proxies: bool = True) -> dict[str, str]:
+    """Return the environment for helm. Disable `proxies` when helm uses a kubeconfig, which sets its own proxy."""
+    proxy_variables = _PROXY_VARIABLES if proxies else frozenset()
+    inherited = {
+        name: value
+        for name, value in os.environ.items()
+        if name in _INHERITED_VARIABLES or name.lower() in proxy_variables
+    }
     return {
-        **kept,
+        **inherited,
         "HELM_CONFIG_HOME": str(home / "config"),
         "HELM_CACHE_HOME": str(home / "cache"),
         "HELM_DATA_HOME": str(home / "data"),
@@ -276,10 +285,9 @@ def _environment(home: Path, *, proxies: bool = True) -> dict[str, str]:
 
 
 @contextmanager
-def _about(subject: str) -> Iterator[None]:
-    """Errors that name no file and no URL are about this."""
+def _default_subject(subject: str) -> Iterator[None]:
     try:
         yield
     except AddonError as error:
-        error.about(subject=subject)
+        error.with_context(subject=subject)
         raise

@@ -1,10 +1,9 @@
-"""The output of ``helm template``: objects and hooks, each with the template that it comes from.
+"""Parse the output of `helm template` into objects, each with its source template.
 
-Helm writes ``# Source: chart/templates/x.yaml`` at the start of each document. Files of ``crds/`` are copied as they
-are, so that the comment may stand in a document of its own, and several documents may follow it.
+Helm starts each document with `# Source: chart/templates/x.yaml`. It copies files in `crds/` unchanged, so the comment
+can be a document of its own and can apply to several documents.
 
-Documents are told apart as Helm does when it installs (``SplitManifests``, and the ``YAMLReader`` of apimachinery): a
-line that starts with ``---`` is a separator whatever follows, and nothing else is.
+Documents are split as in `helm install`: every line that starts with `---` is a separator, and no other line is.
 """
 
 from __future__ import annotations
@@ -13,60 +12,68 @@ import re
 from collections import Counter
 
 from ...k8s.manifest.objects import SourceObject
-from ...k8s.manifest.yaml import Document, read_documents
+from ...k8s.manifest.yaml import Document, parse_documents
 
+# Matches only chart paths, because CRD files often contain a similar comment with a URL.
 _SOURCE = re.compile(r"^---\n# Source: ([^/\n:]+/(?:charts/[^/\n]+/)*(?:templates|crds)/[^\n]+)\n", re.MULTILINE)
-"""Of templates alone: a comment that an author wrote into a CRD's file often looks the same, but names a URL."""
-
-_GLUED = re.compile(r"^---(?=\S)", re.MULTILINE)
-_END = re.compile(r"\.\.\.(?:\s|$)")
+_SEPARATOR_WITH_CONTENT = re.compile(r"^---(?=\S)", re.MULTILINE)
+_END_MARKER = re.compile(r"\.\.\.(?:\s|$)")
 _CONTENT = re.compile(r"\s*(?!#|\.\.\.)\S")
-_MOST_WARNINGS = 20
+_MAX_WARNINGS = 20
 
 
-def read_helm_output(text: str, source: str) -> tuple[list[SourceObject], list[str]]:
-    """All documents in the order of the output, and warnings; documents that hold nothing are left out.
+def parse_helm_output(text: str, default_source: str) -> tuple[list[SourceObject], list[str]]:
+    """Parse the output of `helm template`.
 
-    Of a key that stands more than once in one mapping, the last value counts, as in Helm.
+    As in Helm, the last value of a duplicate key wins. Documents without a source comment get `default_source`.
 
-    :param source: what to call documents that name no template.
-    :raises DocumentError: a document is no YAML as Kubernetes reads it; the line is that of the rendered text.
+    Returns:
+        The non-empty documents in output order, and any warnings.
+
+    Raises:
+        DocumentError: A document is not valid YAML. The line number refers to the rendered text.
     """
     warnings: list[str] = []
-    before, *parts = _SOURCE.split(text)
-    found: list[tuple[str, Document]] = []
-    for template, part in [(source, before), *zip(parts[::2], parts[1::2], strict=True)]:
-        part, left_out = _as_installed(part)
-        if left_out:
-            warnings.append(f"{template}: what follows the line ... is left out, as by Helm; separate it by ---")
-        found += ((template, document) for document in read_documents(part, f"rendered {template}", last_key_wins=True))
-    several = Counter(template for template, _ in found)
+    preamble, *parts = _SOURCE.split(text)
+    documents: list[tuple[str, Document]] = []
+    for template, part in [(default_source, preamble), *zip(parts[::2], parts[1::2], strict=True)]:
+        part, has_ignored_content = _strip_ignored_lines(part)
+        if has_ignored_content:
+            warnings.append(f'{template}: Helm ignores the content after "..."; use "---" to separate documents')
+        documents += (
+            (template, document) for document in parse_documents(part, f"rendered {template}", last_key_wins=True)
+        )
+    totals = Counter(template for template, _ in documents)
     seen: Counter[str] = Counter()
     objects = []
-    for template, document in found:
+    for template, document in documents:
         seen[template] += 1
-        place = f"{template}, document {seen[template]}" if several[template] > 1 else template
-        objects.append(SourceObject(document.value, place))
-        warnings += (f"{place}: the key {key} stands twice, and its last value is taken" for key in document.repeated)
-    if len(warnings) > _MOST_WARNINGS:
-        warnings[_MOST_WARNINGS:] = [f"{source}: {len(warnings) - _MOST_WARNINGS} more warnings of this kind"]
+        source = f"{template}, document {seen[template]}" if totals[template] > 1 else template
+        objects.append(SourceObject(document.value, source))
+        warnings += (f'{source}: duplicate key "{key}"; the last value is used' for key in document.duplicate_keys)
+    if len(warnings) > _MAX_WARNINGS:
+        warnings[_MAX_WARNINGS:] = [f"{default_source}: {len(warnings) - _MAX_WARNINGS} more warnings"]
     return objects, warnings
 
 
-def _as_installed(part: str) -> tuple[str, bool]:
-    """The text of one template without what Helm does not read, and whether that is anything but comments."""
+def _strip_ignored_lines(part: str) -> tuple[str, bool]:
+    """Blank the lines after a `...` marker, because Helm ignores those lines.
+
+    Returns:
+        The resulting text, and True if any blanked line had content.
+    """
     if "---" in part:
-        part = _GLUED.sub("---\n", part)
+        part = _SEPARATOR_WITH_CONTENT.sub("---\n", part)
     if "..." not in part:
         return part, False
     lines = part.split("\n")
-    ended = left_out = False
+    ended = has_ignored_content = False
     for number, line in enumerate(lines):
         if line.startswith("---"):
             ended = False
         elif ended:
-            left_out |= _CONTENT.match(line) is not None
+            has_ignored_content |= _CONTENT.match(line) is not None
             lines[number] = ""
         else:
-            ended = _END.match(line) is not None
-    return "\n".join(lines), left_out
+            ended = _END_MARKER.match(line) is not None
+    return "\n".join(lines), has_ignored_content

@@ -1,7 +1,7 @@
-"""What Helm keeps of a release in the cluster: one record per revision, JSON, compressed, in base64.
+"""Helm release data stored in the cluster.
 
-A record has the chart's name and version, the values that were given and what was rendered. It does not tell which
-repository the chart came from.
+Helm stores each revision as gzipped, base64-encoded JSON. It includes the chart name and version, the values and the
+rendered manifests, but not the chart repository.
 """
 
 from __future__ import annotations
@@ -15,74 +15,88 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...common.errors import AddonError, AdoptionError
-from ...k8s.manifest.objects import Manifest, flatten, mapping_of
-from .output import read_helm_output
+from ...k8s.manifest.objects import Manifest, as_dict, flatten_lists
+from .output import parse_helm_output
 
-_LARGEST = 64 * 2**20
+_MAX_RELEASE_BYTES = 64 * 2**20
 
 
 @dataclass(frozen=True, slots=True)
 class HelmRelease:
-    """One revision. ``values`` are the user's alone; ``manifests`` are without hooks and the chart's ``crds/``."""
+    """One revision of a Helm release.
+
+    Attributes:
+        values: The user-supplied values, without the chart's defaults.
+        manifests: The rendered objects, without hooks and `crds/`.
+    """
 
     name: str
     namespace: str
-    chart: str
-    version: str
+    chart_name: str
+    chart_version: str
     values: dict[str, Any] = field(repr=False)
     manifests: list[Manifest] = field(repr=False)
     hooks: list[Manifest] = field(repr=False)
 
     @classmethod
-    def from_record(cls, record: Manifest) -> HelmRelease:
-        """:param record: a Secret or a ConfigMap. :raises AdoptionError: it is not what Helm 3 or 4 writes."""
+    def from_storage_object(cls, storage_object: Manifest) -> HelmRelease:
+        """Decode a release from its Secret or ConfigMap.
+
+        Raises:
+            AdoptionError: The data is not in the format of Helm 3 or 4.
+        """
         try:
-            content = base64.b64decode(record["data"]["release"])
-            packed = base64.b64decode(content) if record["kind"] == "Secret" else content
-            with gzip.open(io.BytesIO(packed)) as stream:
-                release = json.loads(stream.read(_LARGEST))
+            content = base64.b64decode(storage_object["data"]["release"])
+            compressed = base64.b64decode(content) if storage_object["kind"] == "Secret" else content
+            with gzip.open(io.BytesIO(compressed)) as stream:
+                release = json.loads(stream.read(_MAX_RELEASE_BYTES))
             chart = release["chart"]["metadata"]
             return cls(
                 name=release["name"],
                 namespace=release["namespace"],
-                chart=chart["name"],
-                version=chart["version"],
+                chart_name=chart["name"],
+                chart_version=chart["version"],
                 values=dict(release.get("config") or {}),
-                manifests=_objects(release.get("manifest") or ""),
-                hooks=[one for hook in release.get("hooks") or [] for one in _objects(hook["manifest"])],
+                manifests=_parse_manifests(release.get("manifest") or ""),
+                hooks=[item for hook in release.get("hooks") or [] for item in _parse_manifests(hook["manifest"])],
             )
         except (AddonError, KeyError, TypeError, ValueError, OSError, EOFError, RecursionError, zlib.error):
-            # Without the cause, which may quote values.
+            # Drop the cause, because its message can contain chart values.
             raise AdoptionError(
-                "can't be read as the record of a Helm release",
-                subject=f"{record['kind']} {record['metadata']['name']}",
-                hint="choose the objects by their labels instead, with addon_adopt_selector",
+                "cannot decode the Helm release",
+                subject=f"{storage_object['kind']} {storage_object['metadata']['name']}",
+                hint="set addon_adopt_selector to select the objects by label instead",
             ) from None
 
 
-def running_revision(statuses: dict[int, str]) -> tuple[int, str]:
-    """The revision to take, and a warning when what runs may be something else.
+def select_deployed_revision(statuses: dict[int, str]) -> tuple[int, str]:
+    """Select the revision to adopt: the latest deployed revision, or else the latest revision.
 
-    :param statuses: of all revisions, such as ``superseded``, ``deployed`` or ``pending-upgrade``.
-    :raises AdoptionError: the release was uninstalled, and only its history is left.
+    Args:
+        statuses: The status of each revision, such as `superseded`, `deployed` or `pending-upgrade`.
+
+    Returns:
+        The revision number, and a warning that is empty if the latest revision is deployed.
+
+    Raises:
+        AdoptionError: The release was uninstalled.
     """
-    last = max(statuses)
-    if statuses[last] in ("uninstalled", "uninstalling"):
-        raise AdoptionError(f"the Helm release is {statuses[last]}", hint="write a definition as for a new add-on")
-    if statuses[last] == "deployed":
-        return last, ""
-    taken = max((number for number, status in statuses.items() if status == "deployed"), default=last)
-    return taken, (
-        f"revision {last} of the Helm release is {statuses[last]}: helm is still at work, or ended half-way. "
-        f"Chart and values are those of revision {taken}"
+    latest = max(statuses)
+    if statuses[latest] in ("uninstalled", "uninstalling"):
+        raise AdoptionError(f"the Helm release is {statuses[latest]}", hint="write the add-on definition by hand")
+    if statuses[latest] == "deployed":
+        return latest, ""
+    selected = max((number for number, status in statuses.items() if status == "deployed"), default=latest)
+    return selected, (
+        f"revision {latest} of the Helm release is {statuses[latest]}, so a helm operation did not complete. "
+        f"Using the chart and values of revision {selected}"
     )
 
 
-def _objects(text: str) -> list[Manifest]:
-    """:raises TypeError: name or namespace of one is no text."""
-    manifests = [item.manifest for item in flatten(read_helm_output(text, "release")[0])]
+def _parse_manifests(text: str) -> list[Manifest]:
+    manifests = [item.manifest for item in flatten_lists(parse_helm_output(text, "release")[0])]
     for manifest in manifests:
-        metadata = manifest["metadata"] = mapping_of(manifest.get("metadata"))
-        if not all(isinstance(metadata.get(part) or "", str) for part in ("name", "namespace")):
-            raise TypeError
+        metadata = manifest["metadata"] = as_dict(manifest.get("metadata"))
+        if not all(isinstance(metadata.get(key) or "", str) for key in ("name", "namespace")):
+            raise TypeError("name and namespace must be strings")
     return manifests

@@ -1,7 +1,7 @@
-"""Runs kustomize: what a kustomization builds, with no more reach than it was given.
+"""Run kustomize in isolation from the host.
 
-Unless it is allowed to, a build can't start a program (an empty ``PATH``, no plugin or helm flag), can't reach another
-host (a proxy that is none), and what could lead out of the files it was given is looked for once more before it starts.
+Unless a feature is allowed, a build cannot run commands (empty `PATH`, no plugin or helm flags) or reach other hosts
+(invalid proxy). Before the build, the input files are also scanned for references to URLs and external directories.
 """
 
 from __future__ import annotations
@@ -14,183 +14,199 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ...common.cache import CacheFolder
+from ...common.cache import CacheDirectory
 from ...common.errors import RenderError
-from ...common.executable import OF_ANOTHER_REPOSITORY, Output, Program, ProgramError, version_numbers
-from ..helm.analysis import ClusterFacts
-from .errors import build_error
-from .kustomization import KUSTOMIZATION_NAMES
+from ...common.executable import GIT_REPOSITORY_ENV_VARS, CommandError, CommandOutput, Executable, parse_version
+from ..helm.analysis import Capabilities
+from .errors import parse_build_error
+from .kustomization import KUSTOMIZATION_FILE_NAMES
 
 try:
     import yaml
-except ImportError:  # pragma: no cover  (the module's edge reports it)
+except ImportError:  # pragma: no cover  (the entry point reports the missing library)
     yaml = None  # type: ignore[assignment]
 
 _MINIMUM_VERSION = (5, 0)
-_NOWHERE = "http://127.0.0.1:0"
-_NETWORK = frozenset({"http_proxy", "https_proxy", "no_proxy", "ssl_cert_file", "ssl_cert_dir"})
-_DOWNLOADED = re.compile(r"https?:", re.IGNORECASE)
+_INVALID_PROXY = "http://127.0.0.1:0"
+_NETWORK_VARIABLES = frozenset({"http_proxy", "https_proxy", "no_proxy", "ssl_cert_file", "ssl_cert_dir"})
+_HTTP_URL = re.compile(r"https?:", re.IGNORECASE)
 _BUILTIN = b"builtin"
-_TEXTS = frozenset({"commonannotations", "commonlabels", "labels", "literals", "metadata"})
-"""What people write there is a text, whatever it looks like."""
-
-_NAMES_OF_PATHS = frozenset({"path", "env", "targetfilepath", "valuesfile"})
-_MOST_TEXTS = 3
-"""Configurations of plugins in texts of others; kustomize reads them from one."""
+# The values of these fields are data, even if they look like a path or URL.
+_DATA_FIELDS = frozenset({"commonannotations", "commonlabels", "labels", "literals", "metadata"})
+_PATH_FIELDS = frozenset({"path", "env", "targetfilepath", "valuesfile"})
+_MAX_INLINE_DEPTH = 3  # Levels of YAML inside strings to scan. kustomize itself reads one level.
 
 
 @dataclass(frozen=True, slots=True)
 class Kustomize:
-    program: Program
-    cache: CacheFolder
+    """A kustomize binary and its cache."""
 
-    def version(self) -> str:
-        """Return the version, such as ``v5.8.1``. Call this before any other method.
+    binary: Executable
+    cache: CacheDirectory
+
+    def get_version(self) -> str:
+        """Return the version, such as `v5.8.1`. Call this before any other method.
 
         Raises:
             RenderError: The binary is not kustomize, or is too old.
         """
-        version = self.program.version(self.cache, "version", environment=_closed(Path("/")), folder=Path("/"))
-        self.program.require(version, _MINIMUM_VERSION)
+        version = self.binary.get_version(
+            self.cache, "version", environment=_build_isolated_environment(Path("/")), cwd=Path("/")
+        )
+        self.binary.require_version(version, _MINIMUM_VERSION)
         return version
 
     def require_helm_support(self, version: str, helm_version: str) -> None:
-        """Check that this version of kustomize can render ``helmCharts`` with this version of helm.
-
-        Raises:
-            RenderError: kustomize is too old.
-        """
-        if version_numbers(helm_version) >= (4,):
+        """Raise `RenderError` if this kustomize version cannot render `helmCharts` with this helm version."""
+        if parse_version(helm_version) >= (4,):
             # Older versions run `helm version -c`, and Helm 4 removed that flag.
-            self.program.require(version, (5, 8, 1), "helmCharts with Helm 4")
+            self.binary.require_version(version, (5, 8, 1), "helmCharts with Helm 4")
         # 5.3 added --helm-kube-version and --helm-api-versions.
-        self.program.require(version, (5, 3), "helmCharts")
+        self.binary.require_version(version, (5, 3), "helmCharts")
 
     def build(
-        self, root: Path, path: str, *, work: Path, may: Collection[str], helm: Path | None, cluster: ClusterFacts
-    ) -> Output:
-        """The objects of a kustomization, as YAML.
+        self,
+        root: Path,
+        path: str,
+        *,
+        work_dir: Path,
+        features: Collection[str],
+        helm_path: Path | None,
+        capabilities: Capabilities,
+    ) -> CommandOutput:
+        """Build a kustomization and return its objects as YAML.
 
-        :param root: the files it may read, and nothing else; nobody else writes to them.
-        :param path: its folder, relative to ``root``.
-        :param work: for temporary files of kustomize and what it starts.
-        :param may: ``remote``, ``helm``, ``plugins``: what it needs beyond reading files, and was allowed.
-        :param helm: the program, used if ``may`` has ``helm``, for this cluster.
-        :raises RenderError: one line with folder and what to do.
+        Args:
+            root: A private directory with the only files that the build may read.
+            path: The directory of the kustomization, relative to `root`.
+            work_dir: The directory for temporary files of kustomize and its subprocesses.
+            features: The allowed features that the build needs: `remote`, `helm` or `plugins`.
+            helm_path: The helm binary for `helmCharts`.
+            capabilities: The cluster that `helmCharts` are rendered for.
+
+        Raises:
+            RenderError: The build failed, or a file references something outside `root`.
         """
         root = root.resolve()
-        if not may:
-            _check_reach(root)
-        options = ["--enable-alpha-plugins", "--enable-exec"] if "plugins" in may else []
-        if "helm" in may:
-            options += ["--enable-helm", "--helm-command", str(helm), "--helm-kube-version", cluster.version]
-            for name in sorted(cluster.api_versions):
+        if not features:
+            _reject_external_references(root)
+        options = ["--enable-alpha-plugins", "--enable-exec"] if "plugins" in features else []
+        if "helm" in features:
+            options += [
+                "--enable-helm",
+                "--helm-command",
+                str(helm_path),
+                "--helm-kube-version",
+                capabilities.kube_version,
+            ]
+            for name in sorted(capabilities.api_versions):
                 options += ["--helm-api-versions", name]
         try:
-            return self.program.run("build", *options, ".", environment=_environment(work, may), folder=root / path)
-        except ProgramError as error:
-            raise build_error(error.errors, root, path) from error
+            return self.binary.run(
+                "build", *options, ".", environment=_build_environment(work_dir, features), cwd=root / path
+            )
+        except CommandError as error:
+            # kustomize clones remote bases and writes Helm values to randomly named directories.
+            stderr = re.sub(rf"{re.escape(str(work_dir))}/kustomize-[\w-]+", "<temporary>", error.stderr)
+            raise parse_build_error(stderr, root, path) from error
 
-    def build_own(self, folder: Path, *, work: Path) -> Output:
-        """The same of a kustomization that this collection wrote, which names nothing but files beside it.
+    def build_trusted(self, directory: Path, *, work_dir: Path) -> CommandOutput:
+        """Build a kustomization that this collection generated and that references only its own directory.
 
-        :raises ProgramError: it does not build. :raises RenderError: the program can't be used, or does not end.
+        Raises:
+            CommandError: The build failed.
+            RenderError: kustomize cannot be started or timed out.
         """
-        return self.program.run("build", ".", environment=_closed(work), folder=folder)
+        return self.binary.run("build", ".", environment=_build_isolated_environment(work_dir), cwd=directory)
 
 
-def _environment(work: Path, may: Collection[str]) -> dict[str, str]:
-    if {"remote", "plugins"} & set(may):
-        # git and plugins are the user's own, and so are their settings.
-        own = {name: value for name, value in os.environ.items() if name not in OF_ANOTHER_REPOSITORY}
-        return own | {"GIT_TERMINAL_PROMPT": "0", "TMPDIR": str(work)}
-    if "helm" in may:
-        # It may have to download the chart.
-        network = {name: value for name, value in os.environ.items() if name.lower() in _NETWORK}
-        return {"PATH": "", "TMPDIR": str(work)} | network
-    return _closed(work)
+def _build_environment(work_dir: Path, features: Collection[str]) -> dict[str, str]:
+    if {"remote", "plugins"} & set(features):
+        # git and plugins need the user's configuration and credentials.
+        inherited = {name: value for name, value in os.environ.items() if name not in GIT_REPOSITORY_ENV_VARS}
+        return inherited | {"GIT_TERMINAL_PROMPT": "0", "TMPDIR": str(work_dir)}
+    if "helm" in features:
+        # helm may need to download the chart.
+        network = {name: value for name, value in os.environ.items() if name.lower() in _NETWORK_VARIABLES}
+        return {"PATH": "", "TMPDIR": str(work_dir)} | network
+    return _build_isolated_environment(work_dir)
 
 
-def _closed(work: Path) -> dict[str, str]:
-    return {"PATH": "", "TMPDIR": str(work), "HTTP_PROXY": _NOWHERE, "HTTPS_PROXY": _NOWHERE}
+def _build_isolated_environment(work_dir: Path) -> dict[str, str]:
+    return {"PATH": "", "TMPDIR": str(work_dir), "HTTP_PROXY": _INVALID_PROXY, "HTTPS_PROXY": _INVALID_PROXY}
 
 
-def _check_reach(root: Path) -> None:
-    """Look for URLs and folders outside of ``root`` in every kustomization and configuration of a plugin there.
+def _reject_external_references(root: Path) -> None:
+    """Raise `RenderError` if a kustomization or plugin configuration references a URL or a directory outside `root`.
 
-    Whoever says what a kustomization reads has looked at its fields. This looks at every text that stands where a path
-    may, in whatever field and document: kustomize goes to the loopback without a proxy, and follows ``..`` to any
-    kustomization of this host.
-
-    :raises RenderError: something leads out.
+    This is a second check after `collect_kustomization_inputs`. That function checks only known fields, whereas this
+    function checks every string that could be a path. The isolated environment is not enough, because kustomize
+    bypasses the proxy for loopback addresses and follows `..` to any directory.
     """
     for file in root.rglob("*"):
         if file.is_symlink() or not file.is_file():
             continue
         content = file.read_bytes()
-        kustomization = file.name in KUSTOMIZATION_NAMES
-        if kustomization or _BUILTIN in content:
-            for text in _possible_paths(content, kustomization):
-                if _DOWNLOADED.match(text) or _leads_out(root, file.parent, text):
+        is_kustomization = file.name in KUSTOMIZATION_FILE_NAMES
+        if is_kustomization or _BUILTIN in content:
+            for text in _iter_possible_paths(content, is_kustomization):
+                if _HTTP_URL.match(text) or _is_external_directory(root, file.parent, text):
                     raise RenderError(
-                        "names something outside of the repository",
+                        "the file references a URL or a directory outside the repository",
                         subject=str(file.relative_to(root)),
-                        hint="remove it, or add remote to addon_kustomize_allow",
+                        hint='remove the reference, or add "remote" to addon_kustomize_allow',
                     )
 
 
-def _possible_paths(content: bytes | str, kustomization: bool, texts: int = _MOST_TEXTS) -> Iterator[str]:
-    """Of a kustomization, or else of those documents only that configure a built-in plugin.
-
-    :param texts: how far documents in texts of documents are looked for.
-    """
+def _iter_possible_paths(content: bytes | str, is_kustomization: bool, depth: int = _MAX_INLINE_DEPTH) -> Iterator[str]:
+    """Yield the strings that could be paths in a kustomization, or in the built-in plugin configurations of a file."""
     try:
         for document in yaml.compose_all(content, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)):
-            if kustomization or _configures(document):
-                yield from _scalars(document, texts)
+            if is_kustomization or _is_builtin_plugin_config(document):
+                yield from _iter_path_scalars(document, depth)
     except (yaml.YAMLError, RecursionError):
-        # kustomize can't read it either, and says so if it has to.
+        # kustomize reports the syntax error if it uses the file.
         return
 
 
-def _configures(document: Any) -> bool:
+def _is_builtin_plugin_config(document: Any) -> bool:
     return isinstance(document, yaml.MappingNode) and any(
         (key.value, value.value) == ("apiVersion", _BUILTIN.decode()) for key, value in document.value
     )
 
 
-def _scalars(document: Any, texts: int) -> Iterator[str]:
-    """Each node is looked at once: aliases share nodes, in numbers that have no end."""
-    waiting, known = [(document, True)], set()
-    while waiting:
-        node, may_be_path = waiting.pop()
-        if (id(node), may_be_path) in known:
+def _iter_path_scalars(document: Any, depth: int) -> Iterator[str]:
+    """Yield the scalars that could be paths. Visit each node once, because aliases can expand exponentially."""
+    pending, visited = [(document, True)], set()
+    while pending:
+        node, may_be_path = pending.pop()
+        if (id(node), may_be_path) in visited:
             continue
-        known.add((id(node), may_be_path))
+        visited.add((id(node), may_be_path))
         match node:
             case yaml.SequenceNode():
-                waiting += [(item, True) for item in node.value]
+                pending += [(item, True) for item in node.value]
             case yaml.MappingNode():
-                # Any other key has no name, and no end as a text.
-                named = [(key.value if isinstance(key, yaml.ScalarNode) else "", value) for key, value in node.value]
-                folded = [(name.casefold(), value) for name, value in named]
-                waiting += [(value, name in _NAMES_OF_PATHS) for name, value in folded if name not in _TEXTS]
+                # Do not convert a non-scalar key to a string: its aliases can expand exponentially.
+                fields = [(key.value if isinstance(key, yaml.ScalarNode) else "", value) for key, value in node.value]
+                folded = [(name.casefold(), value) for name, value in fields]
+                pending += [(value, name in _PATH_FIELDS) for name, value in folded if name not in _DATA_FIELDS]
             case yaml.ScalarNode(value=text) if "\n" in text or text.startswith("{"):
-                if texts:
-                    yield from _possible_paths(text, False, texts - 1)
+                if depth:
+                    yield from _iter_possible_paths(text, False, depth - 1)
             case yaml.ScalarNode(value=text) if may_be_path:
-                # Data files are written key=path.
+                # Generator files can have the form key=path.
                 yield text
                 yield text.partition("=")[2]
 
 
-def _leads_out(root: Path, folder: Path, text: str) -> bool:
-    """Whether it is the relative path of an existing folder outside of ``root``; absolute ones kustomize refuses."""
+def _is_external_directory(root: Path, directory: Path, text: str) -> bool:
+    """Return True for a relative path to an existing directory outside `root`. kustomize rejects absolute paths."""
     if ".." not in text or text.startswith("/") or "\0" in text:
         return False
-    target = Path(posixpath.normpath(folder / text))
+    target = Path(posixpath.normpath(directory / text))
     try:
         return not target.is_relative_to(root) and target.is_dir()
     except OSError:
-        # Too long for a name.
+        # The path is too long to exist.
         return False

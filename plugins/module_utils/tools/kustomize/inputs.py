@@ -1,280 +1,273 @@
-"""What a kustomization reads of a commit: it is followed from file to file, through git alone.
+"""Collect the files that a kustomization reads from a commit, using only git.
 
-Nothing that leads out of the repository passes: no remote base, no absolute path, no ``..`` and no symbolic link too
-many. What does not exist is named here with its field, which kustomize itself does not tell.
+References that leave the repository are rejected: absolute paths, `..`, symlinks and, unless allowed, remote bases.
+The error for a missing file names the field that references the file, which kustomize's own error does not.
 """
 
 from __future__ import annotations
 
 import functools
 import posixpath
-from collections import deque
 from dataclasses import dataclass, field
 
 from ...common.errors import RenderError, RepositoryError
-from ..git.repository import SUBMODULE, SYMBOLIC_LINK, Checkout, TreeEntry
-from .kustomization import KUSTOMIZATION_NAMES, Form, Reference, references_of_kustomization, references_of_plugins
+from ..git.repository import SUBMODULE_MODE, SYMLINK_MODE, Checkout, TreeEntry
+from ..git.symlinks import MAX_PATH_LENGTH, resolve_path
+from .kustomization import (
+    KUSTOMIZATION_FILE_NAMES,
+    Reference,
+    ReferenceType,
+    parse_kustomization_references,
+    parse_plugin_references,
+)
 
-_MOST_LINKS = 40
-"""As for Linux."""
-
-_LONGEST_PATH = 4096
-"""As for Linux; git has no limit."""
-
-_MOST_STEPS = 1_000_000
-"""Parts of paths, symbolic links followed, that one kustomization may lead through with all that it names."""
-
-_MOST_LEVELS = 50
+_MAX_STEPS = 1_000_000  # Path segments that one kustomization may resolve in total.
+_MAX_DEPTH = 50
 
 
 @dataclass(frozen=True, slots=True)
-class Reads:
-    """What one kustomization reads.
+class KustomizationInputs:
+    """The files and features that a kustomization needs.
 
-    :param path: its folder.
-    :param files: every file that it names.
-    :param links: symbolic links on the way, with the path that each leads to in the end.
-    :param folders: those that hold all of this, and whatever charts and plugins may read.
-    :param needs: what it needs beyond reading files: ``remote``, ``helm``, ``plugins``.
+    Attributes:
+        path: The directory of the kustomization.
+        files: Every referenced file.
+        symlinks: The final target of each symlink that was followed.
+        directories: The directories that contain the files and symlinks, or that charts and plugins may read.
+        required_features: A subset of `remote`, `helm` and `plugins`.
     """
 
     path: str
     files: tuple[TreeEntry, ...]
-    links: dict[str, str]
-    folders: frozenset[str]
-    needs: frozenset[str]
+    symlinks: dict[str, str]
+    directories: frozenset[str]
+    required_features: frozenset[str]
 
 
-def kustomization_files(checkout: Checkout, path: str) -> list[str]:
-    """The kustomization files in a folder: none, one, or too many."""
+def find_kustomization_files(checkout: Checkout, path: str) -> list[str]:
+    """Return the names of the kustomization files in a directory."""
     try:
-        entries = checkout.entries(path, recursive=False)
+        entries = checkout.list_tree(path, recursive=False)
     except RepositoryError:
         return []
-    blobs = {posixpath.basename(entry.path) for entry in entries if entry.kind == "blob"}
-    return [name for name in KUSTOMIZATION_NAMES if name in blobs]
+    blobs = {posixpath.basename(entry.path) for entry in entries if entry.object_type == "blob"}
+    return [name for name in KUSTOMIZATION_FILE_NAMES if name in blobs]
 
 
-def reads_of(checkout: Checkout, path: str, allow: frozenset[str]) -> Reads:
-    """Everything that the kustomization in a folder reads.
+def collect_kustomization_inputs(
+    checkout: Checkout, path: str, allowed_features: frozenset[str]
+) -> KustomizationInputs:
+    """Follow all references of the kustomization in a directory.
 
-    :raises AddonError: it names what is not there, leads out of the repository, or needs what is not allowed.
+    Raises:
+        AddonError: A reference is missing, leaves the repository, or needs a feature that is not allowed.
     """
-    walk = _Walk(checkout, allow)
-    here = posixpath.normpath(path)
-    walk.kustomization(here, [])
+    walk = _Walk(checkout, allowed_features)
+    path = posixpath.normpath(path)
+    walk.visit(path, [])
     links = {link: walk.tree.follow(link) or "" for link in sorted(walk.tree.targets)}
-    holders = {posixpath.dirname(name) or "." for name in (*walk.files, *links)}
-    return Reads(
-        here,
+    parents = {posixpath.dirname(name) or "." for name in (*walk.files, *links)}
+    return KustomizationInputs(
+        path,
         tuple(walk.tree.entries[name] for name in sorted(walk.files)),
         links,
-        frozenset(walk.folders | holders),
-        frozenset(walk.needs),
+        frozenset(walk.directories | parents),
+        frozenset(walk.required_features),
     )
 
 
 @functools.lru_cache(maxsize=4)
-def _listing(checkout: Checkout) -> tuple[dict[str, TreeEntry], set[str]]:
-    """The files of a commit by path, and its folders. Kept for the next add-on of the repository."""
-    listed = checkout.entries(".", recursive=True)
-    entries = {entry.path: entry for entry in listed if len(entry.path) <= _LONGEST_PATH}
-    folders = {"."}
+def _list_commit(checkout: Checkout) -> tuple[dict[str, TreeEntry], set[str]]:
+    """Return the files of a commit by path, and its directories. Add-ons of one repository share the result."""
+    tree = checkout.list_tree(".", recursive=True)
+    entries = {entry.path: entry for entry in tree if len(entry.path) <= MAX_PATH_LENGTH}
+    directories = {"."}
     for path in entries:
-        while (path := posixpath.dirname(path)) and path not in folders:
-            folders.add(path)
-    return entries, folders
+        while (path := posixpath.dirname(path)) and path not in directories:
+            directories.add(path)
+    return entries, directories
 
 
 class _Tree:
-    """The files of a commit, with symbolic links followed as a file system would."""
+    """The files of a commit, with symlinks resolved as in a file system."""
 
     def __init__(self, checkout: Checkout) -> None:
         self._checkout = checkout
-        self.entries, self.folders = _listing(checkout)
-        self.targets: dict[str, str] = {}
-        """The symbolic links that were followed, as they are written."""
+        self.entries, self.directories = _list_commit(checkout)
+        self.targets: dict[str, str] = {}  # The unresolved target of each symlink that was followed.
         self._steps = 0
 
     def follow(self, path: str) -> str | None:
-        """Where a path really leads, ``None`` when that is out of the repository.
+        """Resolve the symlinks in a path. Return None if the path leaves the repository.
 
-        :raises RenderError: paths and links are far longer, or far more, than anybody has.
+        Raises:
+            RenderError: All calls together exceeded the limit on path segments.
         """
-        # Each part with all before it.
-        here: list[str] = []
-        rest = deque(path.split("/"))
-        links = 0
-        while rest:
-            self._steps += 1
-            if self._steps > _MOST_STEPS:
-                raise RenderError("leads through too many paths and symbolic links", hint="name fewer files")
-            match rest.popleft():
-                case "" | ".":
-                    continue
-                case ".." if not here:
-                    return None
-                case "..":
-                    here.pop()
-                    continue
-                case name:
-                    here.append(f"{here[-1]}/{name}" if here else name)
-            if len(here[-1]) > _LONGEST_PATH:
-                return None
-            entry = self.entries.get(here[-1])
-            if entry and entry.mode == SYMBOLIC_LINK:
-                links += 1
-                if entry.path not in self.targets:
-                    self.targets[entry.path] = self.read(entry).decode("utf-8", "replace")
-                target = self.targets[entry.path]
-                if links > _MOST_LINKS or target.startswith("/") or len(target) > _LONGEST_PATH:
-                    return None
-                here.pop()
-                rest.extendleft(reversed(target.split("/")))
-        return here[-1] if here else "."
+        return resolve_path(path, self._read_link, self._count_step)
+
+    def _read_link(self, path: str) -> str | None:
+        entry = self.entries.get(path)
+        if entry and entry.mode == SYMLINK_MODE and path not in self.targets:
+            self.targets[path] = self.read(entry).decode("utf-8", "replace")
+        return self.targets.get(path)
+
+    def _count_step(self, _directory: str) -> bool:
+        self._steps += 1
+        if self._steps > _MAX_STEPS:
+            raise RenderError("the kustomization references too many paths and symlinks", hint="use fewer files")
+        return True
 
     def read(self, entry: TreeEntry) -> bytes:
-        return self._checkout.read([entry])[entry.path]
+        return self._checkout.read_files([entry])[entry.path]
 
 
 @dataclass
-class _Folder:
-    """A kustomization that is being walked.
+class _Scope:
+    """The kustomization that a reference belongs to.
 
-    :param file: its kustomization file.
-    :param base: the folder that paths in configurations of plugins are relative to, empty when it builds objects.
+    Attributes:
+        file: The file that contains the reference.
+        plugin_base: The directory that paths in plugin configurations are relative to. It is empty if the
+            kustomization builds objects instead of plugin configurations.
     """
 
     path: str
     file: str
-    base: str
+    plugin_base: str
 
 
 @dataclass
 class _Walk:
     checkout: Checkout
-    allow: frozenset[str]
+    allowed_features: frozenset[str]
     files: set[str] = field(default_factory=set)
-    folders: set[str] = field(default_factory=set)
-    needs: set[str] = field(default_factory=set)
-    done: set[tuple[str, str]] = field(default_factory=set)
+    directories: set[str] = field(default_factory=set)
+    required_features: set[str] = field(default_factory=set)
+    visited: set[tuple[str, str]] = field(default_factory=set)
 
     def __post_init__(self) -> None:
         self.tree = _Tree(self.checkout)
 
-    def kustomization(self, path: str, above: list[str], base: str = "") -> None:
-        """Follow the kustomization in a folder.
-
-        :param above: the folders of those that led here.
-        :param base: as in ``_Folder``.
-        """
-        if (path, base) in self.done:
+    def visit(self, path: str, ancestors: list[str], plugin_base: str = "") -> None:
+        """Follow the references of the kustomization in `path`, which was reached through `ancestors`."""
+        if (path, plugin_base) in self.visited:
             return
-        self.done.add((path, base))
-        found = [name for name in KUSTOMIZATION_NAMES if posixpath.normpath(f"{path}/{name}") in self.tree.entries]
-        if len(found) > 1:
-            raise RenderError(f"holds more than one kustomization: {', '.join(found)}", subject=path, hint="keep one")
-        file = posixpath.normpath(f"{path}/{found[0]}")
-        folder = _Folder(path, file, base)
-        entry = self._file(Reference("", found[0], Form.FILE), folder, path)
-        for reference in references_of_kustomization(self.tree.read(entry), file, configures=bool(base)):
-            self._follow(reference, folder, path, [*above, path])
-
-    def _follow(self, reference: Reference, folder: _Folder, start: str, above: list[str]) -> None:
-        if reference.form is Form.PLUGIN:
-            what = f"{reference.path} is a program of its own" if reference.path else "may turn a plugin into another"
-            self._need("plugins", reference, folder, what)
-            # It may read whatever is there.
-            self.folders.add(".")
-        elif reference.form is Form.CHART:
-            self._need("helm", reference, folder, "takes helm")
-            self._chart(reference, folder, start)
-        elif reference.remote:
-            self._need("remote", reference, folder, "lies outside of the repository")
-            if reference.moves:
-                raise _error(reference, folder, "may change without a commit here", "add ?ref= with a full commit id")
-        elif reference.form is Form.FOLDER or (
-            reference.form is Form.FILE_OR_FOLDER and self._path(reference, folder, start) in self.tree.folders
+        self.visited.add((path, plugin_base))
+        names = [name for name in KUSTOMIZATION_FILE_NAMES if posixpath.normpath(f"{path}/{name}") in self.tree.entries]
+        if len(names) > 1:
+            raise RenderError(
+                f"found multiple kustomization files: {', '.join(names)}", subject=path, hint="keep only one"
+            )
+        file = posixpath.normpath(f"{path}/{names[0]}")
+        scope = _Scope(path, file, plugin_base)
+        entry = self._add_file(Reference("", names[0], ReferenceType.FILE), scope, path)
+        for reference in parse_kustomization_references(
+            self.tree.read(entry), file, is_plugin_config=bool(plugin_base)
         ):
-            self._base(reference, folder, start, above)
+            self._follow(reference, scope, path, [*ancestors, path])
+
+    def _follow(self, reference: Reference, scope: _Scope, start: str, ancestors: list[str]) -> None:
+        if reference.target_type is ReferenceType.PLUGIN:
+            message = (
+                f"plugin {reference.path} is not allowed" if reference.path else "modifying plugins is not allowed"
+            )
+            self._require_feature("plugins", reference, scope, message)
+            # A plugin can read any file.
+            self.directories.add(".")
+        elif reference.target_type is ReferenceType.CHART:
+            self._require_feature("helm", reference, scope, "Helm charts are not allowed")
+            self._add_chart(reference, scope, start)
+        elif reference.is_remote:
+            self._require_feature("remote", reference, scope, "remote references are not allowed")
+            if reference.is_unpinned:
+                raise _error(reference, scope, "the remote base is not pinned", "add ?ref= with a full commit SHA")
+        elif reference.target_type is ReferenceType.DIRECTORY or (
+            reference.target_type is ReferenceType.FILE_OR_DIRECTORY
+            and self._resolve(reference, scope, start) in self.tree.directories
+        ):
+            self._follow_base(reference, scope, start, ancestors)
         else:
-            entry = self._file(reference, folder, start)
-            base = folder.base or folder.path
-            if reference.configures and (entry.path, base) not in self.done:
-                self.done.add((entry.path, base))
-                for inner in references_of_plugins(self.tree.read(entry), entry.path):
-                    self._follow(inner, _Folder(folder.path, entry.path, ""), base, above)
+            entry = self._add_file(reference, scope, start)
+            plugin_base = scope.plugin_base or scope.path
+            if reference.is_plugin_config and (entry.path, plugin_base) not in self.visited:
+                self.visited.add((entry.path, plugin_base))
+                for plugin_reference in parse_plugin_references(self.tree.read(entry), entry.path):
+                    self._follow(plugin_reference, _Scope(scope.path, entry.path, ""), plugin_base, ancestors)
 
-    def _need(self, what: str, reference: Reference, folder: _Folder, message: str) -> None:
-        if what not in self.allow:
-            if what == "remote":
-                hint = "copy it into the repository, write ./ before the name of a folder, or add remote to"
+    def _require_feature(self, feature: str, reference: Reference, scope: _Scope, message: str) -> None:
+        if feature not in self.allowed_features:
+            if feature == "remote":
+                hint = 'copy the files into the repository, prefix a local directory with ./, or add "remote" to'
             else:
-                hint = f"remove it, or add {what} to"
-            raise _error(reference, folder, message, f"{hint} addon_kustomize_allow")
-        self.needs.add(what)
+                hint = f'remove the reference, or add "{feature}" to'
+            raise _error(reference, scope, message, f"{hint} addon_kustomize_allow")
+        self.required_features.add(feature)
 
-    def _base(self, reference: Reference, folder: _Folder, start: str, above: list[str]) -> None:
-        path = self._path(reference, folder, start)
-        if path not in self.tree.folders:
-            raise self._missing(reference, folder, path, "a folder is needed")
-        if not any(posixpath.normpath(f"{path}/{name}") in self.tree.entries for name in KUSTOMIZATION_NAMES):
+    def _follow_base(self, reference: Reference, scope: _Scope, start: str, ancestors: list[str]) -> None:
+        path = self._resolve(reference, scope, start)
+        if path not in self.tree.directories:
+            raise self._missing_error(reference, scope, path, "a directory")
+        if not any(posixpath.normpath(f"{path}/{name}") in self.tree.entries for name in KUSTOMIZATION_FILE_NAMES):
             raise _error(
                 reference,
-                folder,
-                f"{reference.path} is a folder without a kustomization",
-                "add a kustomization.yaml there that lists its files under resources",
+                scope,
+                f"directory {reference.path} has no kustomization file",
+                'add a kustomization.yaml that lists the files in the "resources" field',
             )
-        if any(path == "." or visited == path or visited.startswith(f"{path}/") for visited in above):
-            raise _error(reference, folder, f"{reference.path} is the folder itself or holds it", "remove it")
-        if len(above) > _MOST_LEVELS:
-            raise _error(reference, folder, f"is below {_MOST_LEVELS} other kustomizations", "use fewer")
-        self.kustomization(path, above, (folder.base or folder.path) if reference.configures else "")
+        if any(path == "." or ancestor == path or ancestor.startswith(f"{path}/") for ancestor in ancestors):
+            raise _error(reference, scope, f"{reference.path} creates a cycle", "remove the reference")
+        if len(ancestors) > _MAX_DEPTH:
+            raise _error(
+                reference, scope, f"kustomizations are nested more than {_MAX_DEPTH} levels deep", "use fewer levels"
+            )
+        self.visit(path, ancestors, (scope.plugin_base or scope.path) if reference.is_plugin_config else "")
 
-    def _file(self, reference: Reference, folder: _Folder, start: str) -> TreeEntry:
-        path = self._path(reference, folder, start)
+    def _add_file(self, reference: Reference, scope: _Scope, start: str) -> TreeEntry:
+        path = self._resolve(reference, scope, start)
         entry = self.tree.entries.get(path)
-        if entry is None or entry.mode == SUBMODULE:
-            raise self._missing(reference, folder, path, "a file is needed")
+        if entry is None or entry.mode == SUBMODULE_MODE:
+            raise self._missing_error(reference, scope, path, "a file")
         self.files.add(path)
         return entry
 
-    def _chart(self, reference: Reference, folder: _Folder, start: str) -> None:
-        path = self._path(reference, folder, start)
-        if path in self.tree.folders and path not in self.folders:
-            inside = [entry for entry in self.tree.entries.values() if entry.path.startswith(f"{path}/")]
-            linked = any(entry.mode == SYMBOLIC_LINK for entry in inside)
-            self.folders.add("." if linked else path)
+    def _add_chart(self, reference: Reference, scope: _Scope, start: str) -> None:
+        path = self._resolve(reference, scope, start)
+        if path in self.tree.directories and path not in self.directories:
+            chart_entries = [entry for entry in self.tree.entries.values() if entry.path.startswith(f"{path}/")]
+            has_symlinks = any(entry.mode == SYMLINK_MODE for entry in chart_entries)
+            self.directories.add("." if has_symlinks else path)
 
-    def _path(self, reference: Reference, folder: _Folder, start: str) -> str:
-        """Where it leads: cleaned as a text first, as kustomize does, then followed."""
-        if len(reference.path) > _LONGEST_PATH:
-            raise _error(reference, folder, f"is longer than {_LONGEST_PATH} characters", "name a file or a folder")
-        cleaned = posixpath.normpath(posixpath.join(start, reference.path))
-        path = None if cleaned.startswith(("/", "../")) or cleaned == ".." else self.tree.follow(cleaned)
+    def _resolve(self, reference: Reference, scope: _Scope, start: str) -> str:
+        """Resolve a reference. Like kustomize, normalize the path before following symlinks."""
+        if len(reference.path) > MAX_PATH_LENGTH:
+            raise _error(reference, scope, f"the path is longer than {MAX_PATH_LENGTH} characters", "correct the path")
+        normalized = posixpath.normpath(posixpath.join(start, reference.path))
+        path = None if normalized.startswith(("/", "../")) or normalized == ".." else self.tree.follow(normalized)
         if path is None:
-            raise _error(
-                reference, folder, f"{reference.path} leads out of the repository", "copy what is meant into it"
-            )
+            raise _error(reference, scope, f"{reference.path} is outside the repository", "copy it into the repository")
         return path
 
-    def _missing(self, reference: Reference, folder: _Folder, path: str, needed: str) -> RenderError:
+    def _missing_error(self, reference: Reference, scope: _Scope, path: str, expected: str) -> RenderError:
         entry = self.tree.entries.get(path)
-        if any(parent.mode == SUBMODULE for parent in (*self._parents(path), *([entry] if entry else []))):
-            return _error(reference, folder, f"{reference.path} is in a git submodule, which is not fetched", "copy it")
-        if entry or path in self.tree.folders:
-            what = "a file" if entry else "a folder"
-            return _error(reference, folder, f"{reference.path} is {what}, {needed}", "correct the path")
+        if any(parent.mode == SUBMODULE_MODE for parent in (*self._get_parents(path), *([entry] if entry else []))):
+            return _error(
+                reference,
+                scope,
+                f"{reference.path} is in a git submodule, which is not fetched",
+                "copy it into the repository",
+            )
+        if entry or path in self.tree.directories:
+            return _error(reference, scope, f"{reference.path} is not {expected}", "correct the path")
         commit = self.checkout.commit[:12]
         return _error(
-            reference, folder, f"{reference.path} is not in commit {commit}", "correct the path, or commit it"
+            reference, scope, f"{reference.path} not found in commit {commit}", "correct the path, or commit the file"
         )
 
-    def _parents(self, path: str) -> list[TreeEntry]:
+    def _get_parents(self, path: str) -> list[TreeEntry]:
         parts = path.split("/")
         names = ["/".join(parts[:end]) for end in range(1, len(parts))]
         return [self.tree.entries[name] for name in names if name in self.tree.entries]
 
 
-def _error(reference: Reference, folder: _Folder, message: str, hint: str) -> RenderError:
-    return RenderError(f"{reference.field}: {message}" if reference.field else message, subject=folder.file, hint=hint)
+def _error(reference: Reference, scope: _Scope, message: str, hint: str) -> RenderError:
+    return RenderError(f"{reference.field}: {message}" if reference.field else message, subject=scope.file, hint=hint)

@@ -1,8 +1,8 @@
-"""What a kustomization names: which paths, in which field, and what may stand at their end.
+"""Find the paths and plugins that a kustomization references.
 
-After kustomize 5.8: ``types/kustomization.go``, the paths that its built-in generators and transformers load, and
-``RepoSpec`` for what it takes for remote. Names of fields are compared without regard to case, as Go's JSON reader
-does. A field that is not known here is an error, since it could name paths as well.
+The rules follow kustomize 5.8: `types/kustomization.go`, the built-in generators and transformers, and `RepoSpec` for
+remote references. Field names are case-insensitive, as in Go's JSON decoder. An unknown field is an error, because it
+could contain paths.
 """
 
 from __future__ import annotations
@@ -17,78 +17,41 @@ from typing import Any
 from urllib.parse import parse_qs
 
 from ...common.errors import DocumentError, RenderError
-from ...k8s.manifest.yaml import read_documents, read_one
+from ...k8s.manifest.yaml import parse_documents, parse_single_document
 
-KUSTOMIZATION_NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+KUSTOMIZATION_FILE_NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 
 
-class Form(Enum):
-    """What may stand at the end of a path. ``PLUGIN`` is none: a program that makes or changes objects."""
+class ReferenceType(Enum):
+    """The type of target that a reference expects."""
 
     FILE = "file"
-    FOLDER = "folder"
-    FILE_OR_FOLDER = "file or folder"
+    DIRECTORY = "directory"
+    FILE_OR_DIRECTORY = "file or directory"
     CHART = "chart"
     PLUGIN = "plugin"
 
 
-@dataclass(frozen=True, slots=True)
-class Reference:
-    """One path that a kustomization names.
-
-    :param field: where it stands, such as ``patches[0].path``.
-    :param path: as written, relative to the folder of the kustomization; for a plugin its kind, empty when ``field``
-        changes configurations of plugins that stand elsewhere.
-    :param configures: what is there configures generators or transformers, and may name paths itself.
-    """
-
-    field: str
-    path: str
-    form: Form
-    configures: bool = False
-
-    @property
-    def remote(self) -> bool:
-        """Whether kustomize may look for it in another place than in the files around it."""
-        return bool(
-            (self.form in (Form.FILE, Form.FILE_OR_FOLDER) and _DOWNLOADED.match(self.path))
-            or (self.form in (Form.FOLDER, Form.FILE_OR_FOLDER) and _CLONED.match(self.path))
-        )
-
-    @property
-    def moves(self) -> bool:
-        """Whether it is a remote folder at something else than a full commit id."""
-        address, _, query = self.path.partition("?")
-        if not self.remote or self.form is Form.FILE:
-            return False
-        if self.form is Form.FILE_OR_FOLDER and address.endswith((".yaml", ".yml")):
-            return False
-        revisions = parse_qs(query)
-        revision = revisions.get("ref", revisions.get("version", [""]))[0]
-        return re.fullmatch(r"[0-9a-f]{40}", revision) is None
-
-
-_DOWNLOADED = re.compile(r"https?:", re.IGNORECASE)
-# A little more than kustomize takes for a repository: `user@host/folder` has to be longer there.
-_CLONED = re.compile(
+_HTTP_URL = re.compile(r"https?:", re.IGNORECASE)
+# Slightly broader than kustomize, which requires more path segments after `user@host`.
+_GIT_URL = re.compile(
     r"(git::)?((ssh|https?|file)://|github\.com[/:]|[a-z][a-z0-9-]*@[^/:]*[/:].)", re.IGNORECASE | re.DOTALL
 )
 
-_LARGEST_INLINE_COPY = 1000
-"""Values that aliases may add to a text that stands where a path may; there may be many such texts."""
+_MAX_INLINE_ALIAS_EXPANSION = 1000  # Low, because the limit applies to each inline document separately.
 
-_PATHS = {
-    "resources": Form.FILE_OR_FOLDER,
-    "bases": Form.FILE_OR_FOLDER,
-    "components": Form.FOLDER,
-    "configurations": Form.FILE,
-    "crds": Form.FILE,
+_PATH_FIELDS = {
+    "resources": ReferenceType.FILE_OR_DIRECTORY,
+    "bases": ReferenceType.FILE_OR_DIRECTORY,
+    "components": ReferenceType.DIRECTORY,
+    "configurations": ReferenceType.FILE,
+    "crds": ReferenceType.FILE,
 }
-_PLUGINS = ("generators", "transformers", "validators")
-_WITH_PATH = ("patches", "patchesJson6902", "replacements")
-_DATA = ("configMapGenerator", "secretGenerator")
-_HELM = ("helmCharts", "helmGlobals", "helmChartInflationGenerator")
-_WITHOUT_PATHS = (
+_PLUGIN_FIELDS = ("generators", "transformers", "validators")
+_PATCH_FIELDS = ("patches", "patchesJson6902", "replacements")
+_GENERATOR_FIELDS = ("configMapGenerator", "secretGenerator")
+_HELM_FIELDS = ("helmCharts", "helmGlobals", "helmChartInflationGenerator")
+_OTHER_FIELDS = (
     "apiVersion",
     "buildMetadata",
     "commonAnnotations",
@@ -102,17 +65,17 @@ _WITHOUT_PATHS = (
     "namePrefix",
     "nameSuffix",
     "namespace",
+    "openapi",
+    "patchesStrategicMerge",
     "replicas",
     "sortOptions",
     "vars",
 )
 _FIELDS = {
     name.casefold(): name
-    for name in (
-        *_PATHS, *_PLUGINS, *_WITH_PATH, *_DATA, *_HELM, *_WITHOUT_PATHS, "openapi", "patchesStrategicMerge"
-    )
-}  # fmt: skip
-_ONLY_LISTS = frozenset({"apiVersion", "kind", "metadata", "resources", "bases"})
+    for name in (*_PATH_FIELDS, *_PLUGIN_FIELDS, *_PATCH_FIELDS, *_GENERATOR_FIELDS, *_HELM_FIELDS, *_OTHER_FIELDS)
+}
+_NON_MODIFYING_FIELDS = frozenset({"apiVersion", "kind", "metadata", "resources", "bases"})
 
 _PLUGINS_WITHOUT_PATHS = frozenset(
     {
@@ -130,186 +93,232 @@ _PLUGINS_WITHOUT_PATHS = frozenset(
 )
 
 
-def references_of_kustomization(content: bytes, source: str, *, configures: bool = False) -> list[Reference]:
-    """Every path in a kustomization file.
+@dataclass(frozen=True, slots=True)
+class Reference:
+    """A path or plugin that a kustomization references.
 
-    :param source: the file, for messages.
-    :param configures: the kustomization builds configurations of generators or transformers, not objects.
-    :raises AddonError: the file is no kustomization.
+    Attributes:
+        field: The field that contains the reference, such as `patches[0].path`.
+        path: The path as written, relative to the kustomization. For a plugin, the plugin's kind, or an empty string
+            if the field modifies plugin configurations from other files.
+        is_plugin_config: True if the target configures generators or transformers, and can reference further paths.
     """
-    document = read_one(content, source)
+
+    field: str
+    path: str
+    target_type: ReferenceType
+    is_plugin_config: bool = False
+
+    @property
+    def is_remote(self) -> bool:
+        """True if kustomize may download or clone the target."""
+        return bool(
+            (self.target_type in (ReferenceType.FILE, ReferenceType.FILE_OR_DIRECTORY) and _HTTP_URL.match(self.path))
+            or (
+                self.target_type in (ReferenceType.DIRECTORY, ReferenceType.FILE_OR_DIRECTORY)
+                and _GIT_URL.match(self.path)
+            )
+        )
+
+    @property
+    def is_unpinned(self) -> bool:
+        """True for a remote base whose revision is not a full commit SHA."""
+        address, _, query = self.path.partition("?")
+        if not self.is_remote or self.target_type is ReferenceType.FILE:
+            return False
+        if self.target_type is ReferenceType.FILE_OR_DIRECTORY and address.endswith((".yaml", ".yml")):
+            return False
+        revisions = parse_qs(query)
+        revision = revisions.get("ref", revisions.get("version", [""]))[0]
+        return re.fullmatch(r"[0-9a-f]{40}", revision) is None
+
+
+def parse_kustomization_references(content: bytes, source: str, *, is_plugin_config: bool = False) -> list[Reference]:
+    """Return the references in a kustomization file. `source` names the file in errors.
+
+    Set `is_plugin_config` if the kustomization builds generator or transformer configurations instead of objects.
+
+    Raises:
+        AddonError: The file is not a valid kustomization.
+    """
+    document = parse_single_document(content, source)
     try:
-        return list(_of_kustomization(document, configures))
+        return list(_iter_kustomization_references(document, is_plugin_config))
     except RenderError as error:
-        error.about(subject=source)
+        error.with_context(subject=source)
         raise
 
 
-def references_of_plugins(content: bytes, source: str) -> list[Reference]:
-    """Every path in a file that configures generators or transformers.
+def parse_plugin_references(content: bytes, source: str) -> list[Reference]:
+    """Return the references in a file that configures generators or transformers.
 
-    :raises AddonError: it does not.
+    Raises:
+        AddonError: The file is not a valid plugin configuration.
     """
-    documents = read_documents(content, source)
+    documents = parse_documents(content, source)
     try:
-        return [found for document in documents for found in _of_plugin(document.value, "")]
+        return [reference for document in documents for reference in _iter_plugin_references(document.value, "")]
     except RenderError as error:
-        error.about(subject=source)
+        error.with_context(subject=source)
         raise
 
 
-def _of_kustomization(document: Any, configures: bool) -> Iterator[Reference]:
-    fields = _known_fields(document)
-    if configures:
-        # What patches and the like make of a configuration can't be told without kustomize.
-        yield from (Reference(name, "", Form.PLUGIN) for name in fields if name not in _ONLY_LISTS)
-    for name, form in _PATHS.items():
-        for place, path in _texts(fields.get(name), name):
-            yield Reference(place, path, form, configures and form is Form.FILE_OR_FOLDER)
-    for name in _PLUGINS:
-        for place, text in _texts(fields.get(name), name):
-            if values := _inline(text):
-                yield from (found for value in values for found in _of_plugin(value, place))
+def _iter_kustomization_references(document: Any, is_plugin_config: bool) -> Iterator[Reference]:
+    fields = _normalize_fields(document)
+    if is_plugin_config:
+        # Any other field could turn a built-in plugin configuration into an external plugin.
+        yield from (Reference(name, "", ReferenceType.PLUGIN) for name in fields if name not in _NON_MODIFYING_FIELDS)
+    for name, target_type in _PATH_FIELDS.items():
+        for location, path in _iter_strings(fields.get(name), name):
+            yield Reference(
+                location, path, target_type, is_plugin_config and target_type is ReferenceType.FILE_OR_DIRECTORY
+            )
+    for name in _PLUGIN_FIELDS:
+        for location, text in _iter_strings(fields.get(name), name):
+            if values := _parse_inline(text):
+                yield from (reference for value in values for reference in _iter_plugin_references(value, location))
             else:
-                yield Reference(place, text, Form.FILE_OR_FOLDER, True)
-    for place, text in _texts(fields.get("patchesStrategicMerge"), "patchesStrategicMerge"):
-        yield from _unless_inline(text, place)
-    for name in _WITH_PATH:
-        for place, entry in _entries(fields.get(name), name):
-            yield from _text(entry, "path", place)
-    for name in _DATA:
-        for place, entry in _entries(fields.get(name), name):
-            yield from _data_files(entry, place)
-    yield from _text(_mapping(fields.get("openapi"), "openapi"), "path", "openapi")
+                yield Reference(location, text, ReferenceType.FILE_OR_DIRECTORY, True)
+    for location, text in _iter_strings(fields.get("patchesStrategicMerge"), "patchesStrategicMerge"):
+        yield from _iter_path_unless_inline(text, location)
+    for name in _PATCH_FIELDS:
+        for location, entry in _iter_maps(fields.get(name), name):
+            yield from _iter_path_field(entry, "path", location)
+    for name in _GENERATOR_FIELDS:
+        for location, entry in _iter_maps(fields.get(name), name):
+            yield from _iter_generator_files(entry, location)
+    yield from _iter_path_field(_casefold_keys(fields.get("openapi"), "openapi"), "path", "openapi")
     if fields.get("helmChartInflationGenerator"):
-        raise RenderError("helmChartInflationGenerator: is not supported", hint="write it as helmCharts")
-    settings = _mapping(fields.get("helmGlobals"), "helmGlobals")
-    for place, entry in _entries(fields.get("helmCharts"), "helmCharts"):
-        yield from _chart(entry | settings, place)
+        raise RenderError("helmChartInflationGenerator is not supported", hint="use helmCharts instead")
+    helm_globals = _casefold_keys(fields.get("helmGlobals"), "helmGlobals")
+    for location, entry in _iter_maps(fields.get("helmCharts"), "helmCharts"):
+        yield from _iter_chart_references(entry | helm_globals, location)
 
 
-def _known_fields(document: Any) -> dict[str, Any]:
-    """The fields of a kustomization under their proper names."""
+def _normalize_fields(document: Any) -> dict[str, Any]:
+    """Return the fields of a kustomization, keyed by their canonical names."""
     if not isinstance(document, dict):
-        raise RenderError("is no kustomization: expected a mapping of fields")
+        raise RenderError("invalid kustomization: expected a map")
     fields: dict[str, Any] = {}
-    for written, value in document.items():
-        name = _FIELDS.get(written.casefold())
+    for key, value in document.items():
+        name = _FIELDS.get(key.casefold())
         if name is None:
-            close = difflib.get_close_matches(written.casefold(), _FIELDS, n=1)
-            raise RenderError(f"{written}: unknown field", hint=f"did you mean {_FIELDS[close[0]]}" if close else "")
+            similar = difflib.get_close_matches(key.casefold(), _FIELDS, n=1)
+            raise RenderError(f'unknown field "{key}"', hint=f"did you mean {_FIELDS[similar[0]]}?" if similar else "")
         if name in fields:
-            raise RenderError(f"{name}: stands there twice, in capitals and not", hint="remove one")
+            raise RenderError(f'duplicate field "{name}" (field names are case-insensitive)')
         fields[name] = value
     return fields
 
 
-def _of_plugin(configuration: Any, place: str) -> Iterator[Reference]:
+def _iter_plugin_references(configuration: Any, location: str) -> Iterator[Reference]:
     if not isinstance(configuration, dict):
-        raise RenderError("configures no generator or transformer", hint="it has to be an object")
-    kind, fields = configuration.get("kind"), _mapping(configuration, place)
+        raise RenderError("invalid generator or transformer configuration: expected a map")
+    kind, fields = configuration.get("kind"), _casefold_keys(configuration, location)
     if configuration.get("apiVersion") != "builtin":
-        yield Reference(place, str(kind), Form.PLUGIN)
+        yield Reference(location, str(kind), ReferenceType.PLUGIN)
         return
-    place = place or str(kind)
+    location = location or str(kind)
     match kind:
         case "ConfigMapGenerator" | "SecretGenerator":
-            yield from _data_files(fields, place)
+            yield from _iter_generator_files(fields, location)
         case "HelmChartInflationGenerator":
-            yield from _chart(fields, place)
+            yield from _iter_chart_references(fields, location)
         case "PatchTransformer" | "PatchJson6902Transformer":
-            yield from _text(fields, "path", place)
+            yield from _iter_path_field(fields, "path", location)
         case "PatchStrategicMergeTransformer":
-            for entry, text in _texts(fields.get("paths"), f"{place}.paths"):
-                yield from _unless_inline(text, entry)
+            for entry, text in _iter_strings(fields.get("paths"), f"{location}.paths"):
+                yield from _iter_path_unless_inline(text, entry)
         case "ReplacementTransformer":
-            for entry, replacement in _entries(fields.get("replacements"), f"{place}.replacements"):
-                yield from _text(replacement, "path", entry)
+            for entry, replacement in _iter_maps(fields.get("replacements"), f"{location}.replacements"):
+                yield from _iter_path_field(replacement, "path", entry)
         case "ValueAddTransformer":
-            yield from _text(fields, "targetFilePath", place)
+            yield from _iter_path_field(fields, "targetFilePath", location)
         case _ if kind not in _PLUGINS_WITHOUT_PATHS:
-            yield Reference(place, str(kind), Form.PLUGIN)
+            yield Reference(location, str(kind), ReferenceType.PLUGIN)
 
 
-def _unless_inline(text: str, place: str) -> Iterator[Reference]:
-    if not _inline(text):
-        yield Reference(place, text, Form.FILE)
+def _iter_path_unless_inline(text: str, location: str) -> Iterator[Reference]:
+    if not _parse_inline(text):
+        yield Reference(location, text, ReferenceType.FILE)
 
 
-def _inline(text: str) -> list[dict[str, Any]]:
-    """The objects of a text that stands where a path may; none when it is a path."""
+def _parse_inline(text: str) -> list[dict[str, Any]]:
+    """Return the objects in a string that is either inline YAML or a path. A path gives an empty list."""
     try:
-        values = [document.value for document in read_documents(text, "", largest_copy=_LARGEST_INLINE_COPY)]
+        values = [
+            document.value for document in parse_documents(text, "", max_alias_expansion=_MAX_INLINE_ALIAS_EXPANSION)
+        ]
     except DocumentError:
         return []
     return values if all(isinstance(value, dict) for value in values) else []
 
 
-def _data_files(fields: dict[str, Any], place: str) -> Iterator[Reference]:
-    for entry, text in _texts(fields.get("files"), f"{place}.files"):
-        # key=path; the key may be left out.
-        yield Reference(entry, text.partition("=")[2] or text, Form.FILE)
-    for entry, text in _texts(fields.get("envs"), f"{place}.envs"):
-        yield Reference(entry, text, Form.FILE)
-    yield from _text(fields, "env", place)
+def _iter_generator_files(fields: dict[str, Any], location: str) -> Iterator[Reference]:
+    for entry, text in _iter_strings(fields.get("files"), f"{location}.files"):
+        # The format is [key=]path.
+        yield Reference(entry, text.partition("=")[2] or text, ReferenceType.FILE)
+    for entry, text in _iter_strings(fields.get("envs"), f"{location}.envs"):
+        yield Reference(entry, text, ReferenceType.FILE)
+    yield from _iter_path_field(fields, "env", location)
 
 
-def _chart(fields: dict[str, Any], place: str) -> Iterator[Reference]:
-    """A chart and its values files; ``fields`` has those of helmGlobals and of the chart together."""
+def _iter_chart_references(fields: dict[str, Any], location: str) -> Iterator[Reference]:
+    """Yield a chart and its values files. `fields` is the chart entry merged with `helmGlobals`."""
     if fields.get("confighome"):
-        # It may hold plugins, which helm would run.
-        raise RenderError(f"{place}: configHome is not supported", hint="leave it out")
+        # The directory could contain plugins, which helm would run.
+        raise RenderError(f"{location}: configHome is not supported", hint="remove the field")
     name, version = str(fields.get("name") or ""), str(fields.get("version") or "")
     for field, text in (("name", name), ("version", version), ("releaseName", str(fields.get("releasename") or ""))):
-        # kustomize makes paths and arguments of helm of them.
+        # kustomize uses these fields in paths and helm arguments.
         if "/" in text or text.startswith(("-", "..")):
-            raise RenderError(f"{place}.{field}: is no name", hint="put a folder into helmGlobals.chartHome")
+            raise RenderError(
+                f'{location}.{field}: must not contain "/" or start with "-" or ".."',
+                hint="set the chart directory in helmGlobals.chartHome" if field == "name" else "",
+            )
     if fields.get("repo") and not version:
-        raise RenderError(
-            f"{place}.version: missing, it has to be given", hint="the newest one would be another tomorrow"
-        )
-    home = str(fields.get("charthome") or "charts")
-    pulled = f"{name}-{version}" if fields.get("repo") and version else ""
-    yield Reference(place, posixpath.join(home, pulled, name), Form.CHART)
-    yield from _text(fields, "valuesFile", place)
-    for entry, text in _texts(fields.get("additionalvaluesfiles"), f"{place}.additionalValuesFiles"):
-        yield Reference(entry, text, Form.FILE)
+        raise RenderError(f'{location}.version: required when "repo" is set', hint="pin the chart version")
+    chart_home = str(fields.get("charthome") or "charts")
+    download_dir = f"{name}-{version}" if fields.get("repo") and version else ""
+    yield Reference(location, posixpath.join(chart_home, download_dir, name), ReferenceType.CHART)
+    yield from _iter_path_field(fields, "valuesFile", location)
+    for entry, text in _iter_strings(fields.get("additionalvaluesfiles"), f"{location}.additionalValuesFiles"):
+        yield Reference(entry, text, ReferenceType.FILE)
 
 
-def _mapping(value: Any, place: str) -> dict[str, Any]:
-    """A mapping with the names of its fields folded."""
+def _casefold_keys(value: Any, location: str) -> dict[str, Any]:
     if value is None:
         return {}
     if not isinstance(value, dict):
-        raise RenderError(f"{place}: expected a mapping of fields")
+        raise RenderError(f"{location}: expected a map")
     folded = {name.casefold(): item for name, item in value.items()}
     if len(folded) < len(value):
-        raise RenderError(f"{place}: a field stands there twice, in capitals and not", hint="remove one")
+        raise RenderError(f"{location}: duplicate field (field names are case-insensitive)")
     return folded
 
 
-def _entries(value: Any, place: str) -> Iterator[tuple[str, dict[str, Any]]]:
-    for entry, item in _items(value, place):
-        yield entry, _mapping(item, entry)
+def _iter_maps(value: Any, location: str) -> Iterator[tuple[str, dict[str, Any]]]:
+    for entry, item in _iter_items(value, location):
+        yield entry, _casefold_keys(item, entry)
 
 
-def _texts(value: Any, place: str) -> Iterator[tuple[str, str]]:
-    for entry, item in _items(value, place):
+def _iter_strings(value: Any, location: str) -> Iterator[tuple[str, str]]:
+    for entry, item in _iter_items(value, location):
         if not isinstance(item, str) or not item:
-            raise RenderError(f"{entry}: expected text", hint="quote it if it looks like a number")
+            raise RenderError(f"{entry}: expected a string", hint="quote the value if it looks like a number")
         yield entry, item
 
 
-def _items(value: Any, place: str) -> Iterator[tuple[str, Any]]:
+def _iter_items(value: Any, location: str) -> Iterator[tuple[str, Any]]:
     if value is not None and not isinstance(value, list):
-        raise RenderError(f"{place}: expected a list")
+        raise RenderError(f"{location}: expected a list")
     for index, item in enumerate(value or ()):
-        yield f"{place}[{index}]", item
+        yield f"{location}[{index}]", item
 
 
-def _text(fields: dict[str, Any], name: str, place: str) -> Iterator[Reference]:
+def _iter_path_field(fields: dict[str, Any], name: str, location: str) -> Iterator[Reference]:
     path = fields.get(name.casefold())
     if path is not None and not isinstance(path, str):
-        raise RenderError(f"{place}.{name}: expected text")
+        raise RenderError(f"{location}.{name}: expected a string")
     if path:
-        yield Reference(f"{place}.{name}", path, Form.FILE)
+        yield Reference(f"{location}.{name}", path, ReferenceType.FILE)

@@ -1,9 +1,10 @@
-"""Objects on their way through kustomize: as text that it reads as it is meant, and back without a loss.
+"""Pass objects through kustomize without unintended changes.
 
-kustomize (5.8, observed) keeps all of an object that it isn't told to change, with these exceptions: it takes some
-objects for something else or not at all; it takes some annotations for its own, acts on them and drops them; a JSON
-patch rounds the large integers of what it changes; and it gives up at characters that JSON has and YAML has not. Values
-and annotations of these kinds are carried past it under other texts.
+kustomize 5.8 preserves unpatched fields, with these observed exceptions:
+
+- It rejects or misreads some objects. Such objects are not passed to kustomize.
+- It interprets and drops its own annotations. This module escapes those annotations.
+- A JSON patch rounds large integers, and YAML does not allow some characters that JSON does. These values are escaped.
 """
 
 from __future__ import annotations
@@ -17,14 +18,14 @@ from typing import Any
 
 from ...common.names import LOCAL_CONFIG_ANNOTATION
 from ...k8s.manifest.objects import Manifest, SourceObject
-from ...k8s.manifest.yaml import EXACT_INTEGERS, read_documents
+from ...k8s.manifest.yaml import EXACT_INTEGER_LIMIT, parse_documents
 
-_CARRIED = "rendimiento.ai/carried:"
-"""What a text begins with that stands for another value, which follows as JSON; also a key that stands for the one
-that follows."""
+# Precedes an escaped annotation key, or an escaped value in JSON.
+_ESCAPE_PREFIX = "rendimiento.ai/carried:"
 
-_INTERNAL = "internal.config.kubernetes.io/"
-_OF_KUSTOMIZE = frozenset(
+# kustomize drops these annotations, even if the source sets them.
+_INTERNAL_ANNOTATION_PREFIX = "internal.config.kubernetes.io/"
+_KUSTOMIZE_ANNOTATIONS = frozenset(
     {
         "alpha.config.kubernetes.io/transformations",
         "config.k8s.io/id",
@@ -33,21 +34,17 @@ _OF_KUSTOMIZE = frozenset(
         "config.kubernetes.io/path",
     }
 )
-"""Annotations that it drops, whoever wrote them (observed), as it does those of its own domain ``internal``."""
 
-_NOT_IN_YAML = re.compile("[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]")
-"""Line breaks for some YAML readers, byte order marks, and no characters at all."""
+# Control characters, line breaks in some YAML parsers, the byte order mark, and noncharacters.
+_UNSAFE_CHARACTER = re.compile("[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]")
 
-_LONGEST_KEY = 500
-"""A YAML reader gives up a key after 1024 characters, escapes among them."""
-
-_DEEPEST = 120
-"""As for all objects: one that is nested deeper is refused later, with its name."""
+_MAX_KEY_LENGTH = 500  # YAML limits a key to 1024 characters, including escapes.
+_MAX_DEPTH = 120  # The limit for all objects. A later check rejects a deeper object and reports its name.
 
 
 @dataclass(frozen=True, slots=True)
-class Identity:
-    """What kustomize tells objects apart by: an object without a namespace is one of the namespace ``default``."""
+class ResourceId:
+    """The identity of an object in kustomize, which treats a missing namespace as `default`."""
 
     api_version: str
     kind: str
@@ -55,8 +52,8 @@ class Identity:
     name: str
 
     @classmethod
-    def of(cls, manifest: Manifest) -> Identity | None:
-        """``None`` for what has no name that is text, or no such namespace."""
+    def from_manifest(cls, manifest: Manifest) -> ResourceId | None:
+        """Return the identity of an object, or None if its kind, name or namespace is invalid."""
         metadata = manifest.get("metadata")
         if not isinstance(metadata, dict):
             return None
@@ -70,153 +67,154 @@ class Identity:
 
 
 @dataclass(frozen=True, slots=True)
-class Sorted:
-    """The objects of a source: what kustomize takes, apart from what it would refuse or take for something else.
+class ObjectPartition:
+    """The indexes of the objects that kustomize can and cannot process.
 
-    ``fit`` and ``held`` are their places in the source. ``reasons`` says what is wrong with those of ``held`` that have
-    a name.
+    Attributes:
+        unsupported_reasons: The reason for each unsupported object that has an identity.
     """
 
-    fit: list[int]
-    held: list[int]
-    reasons: dict[Identity, str]
+    supported_indexes: list[int]
+    unsupported_indexes: list[int]
+    unsupported_reasons: dict[ResourceId, str]
 
 
-def sort_out(objects: Sequence[SourceObject]) -> Sorted:
-    """Which of the objects can go through kustomize together."""
-    result = Sorted([], [], {})
-    known: dict[Identity, SourceObject] = {}
-    for place, item in enumerate(objects):
-        identity = Identity.of(item.manifest)
+def partition_objects(objects: Sequence[SourceObject]) -> ObjectPartition:
+    """Separate the objects that kustomize can process together from the rest."""
+    result = ObjectPartition([], [], {})
+    seen: dict[ResourceId, SourceObject] = {}
+    for index, item in enumerate(objects):
+        identity = ResourceId.from_manifest(item.manifest)
         if identity is None:
-            result.held.append(place)
+            result.unsupported_indexes.append(index)
             continue
-        reason = _flaw(item.manifest)
-        if not reason and (first := known.setdefault(identity, item)) is not item:
-            reason = _taken_for(first, item)
+        reason = _find_unsupported_reason(item.manifest)
+        if not reason and (first := seen.setdefault(identity, item)) is not item:
+            reason = _describe_duplicate(first, item)
         if reason:
-            result.held.append(place)
-            result.reasons.setdefault(identity, reason)
+            result.unsupported_indexes.append(index)
+            result.unsupported_reasons.setdefault(identity, reason)
         else:
-            result.fit.append(place)
+            result.supported_indexes.append(index)
     return result
 
 
-def outline(manifest: Manifest) -> Manifest:
-    """What a patch's target looks at, of an object with an identity."""
+def build_metadata_stub(manifest: Manifest) -> Manifest:
+    """Return only the fields that a patch target can select. The object must have a `ResourceId`."""
     metadata = manifest["metadata"]
-    shown = {name: metadata[name] for name in ("name", "namespace") if metadata.get(name)}
-    for part in ("labels", "annotations"):
-        texts = metadata.get(part)
-        if isinstance(texts, dict):
-            shown[part] = {key: value for key, value in texts.items() if isinstance(value, str)}
-    return {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": shown}
+    stub = {name: metadata[name] for name in ("name", "namespace") if metadata.get(name)}
+    for field in ("labels", "annotations"):
+        entries = metadata.get(field)
+        if isinstance(entries, dict):
+            stub[field] = {key: value for key, value in entries.items() if isinstance(value, str)}
+    return {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": stub}
 
 
-def _taken_for(first: SourceObject, second: SourceObject) -> str:
+def encode_kustomize_input(manifests: Iterable[Manifest]) -> str:
+    """Serialize supported objects as a YAML stream, escaping the content that kustomize would change."""
+    documents = (
+        json.dumps(_rename_annotations(_escape_values(manifest), _escape_key), ensure_ascii=False)
+        for manifest in manifests
+    )
+    return "".join(f"---\n{text}\n" for text in documents)
+
+
+def decode_kustomize_output(text: str) -> list[Manifest]:
+    """Parse the output of kustomize and restore the escaped content.
+
+    Raises:
+        DocumentError: A patch produced a value that JSON cannot represent.
+    """
+    values = [document.value for document in parse_documents(text, "patched objects")]
+    if _ESCAPE_PREFIX not in text:
+        return values
+    return [_rename_annotations(_unescape_values(value), _unescape_key) for value in values]
+
+
+def _describe_duplicate(first: SourceObject, second: SourceObject) -> str:
     if first.manifest["metadata"].get("namespace") == second.manifest["metadata"].get("namespace"):
-        return f"it is in the source twice, {first.source} and {second.source}"
-    return f"kustomize can't tell the one without a namespace from that of default, {first.source} and {second.source}"
+        return f"the object is defined twice, in {first.source} and {second.source}"
+    return f"kustomize treats a missing namespace as default, so {first.source} and {second.source} conflict"
 
 
-def _flaw(manifest: Manifest) -> str:
-    """Why kustomize can't take an object, if so."""
+def _find_unsupported_reason(manifest: Manifest) -> str:
+    """Return the reason why kustomize cannot process an object, or an empty string."""
     if manifest["kind"].endswith("List") and "items" in manifest:
-        return "kustomize takes its kind for a list of objects"
+        return "kustomize treats its kind as a list of objects"
     metadata = manifest["metadata"]
-    for part in ("labels", "annotations"):
-        texts = metadata.get(part) or {}
-        # kustomize makes texts of them, without a word.
-        if not isinstance(texts, dict) or not all(isinstance(value, str) for value in texts.values()):
-            return f"its metadata.{part} are not all text"
-    # kustomize leaves everything out that has it, but for "false".
+    for field in ("labels", "annotations"):
+        entries = metadata.get(field) or {}
+        # kustomize would silently convert the values to strings.
+        if not isinstance(entries, dict) or not all(isinstance(value, str) for value in entries.values()):
+            return f"metadata.{field} is not a map of strings"
+    # kustomize drops an object that has this annotation with any value except "false".
     if (metadata.get("annotations") or {}).get(LOCAL_CONFIG_ANNOTATION, "true") not in ("true", "false"):
-        return f"its annotation {LOCAL_CONFIG_ANNOTATION} is neither true nor false"
-    return next(_flaws(manifest, _DEEPEST), "")
+        return f"annotation {LOCAL_CONFIG_ANNOTATION} must be true or false"
+    return next(_iter_unsupported_reasons(manifest, _MAX_DEPTH), "")
 
 
-def _flaws(value: Any, levels: int) -> Iterator[str]:
+def _iter_unsupported_reasons(value: Any, remaining_depth: int) -> Iterator[str]:
     if isinstance(value, dict):
-        if not levels:
-            yield "it is nested too deeply"
+        if not remaining_depth:
+            yield "the object is nested too deeply"
             return
         for key, item in value.items():
-            if len(key) > _LONGEST_KEY:
-                yield f"it has a key of more than {_LONGEST_KEY} characters"
-            if key == "<<" or _NOT_IN_YAML.search(key):
-                yield "it has a key that means something else in YAML"
+            if len(key) > _MAX_KEY_LENGTH:
+                yield f"a key is longer than {_MAX_KEY_LENGTH} characters"
+            if key == "<<" or _UNSAFE_CHARACTER.search(key):
+                yield "a key has a special meaning in YAML"
             if isinstance(item, (dict, list)):
-                yield from _flaws(item, levels - 1)
+                yield from _iter_unsupported_reasons(item, remaining_depth - 1)
     elif isinstance(value, list):
-        if not levels:
-            yield "it is nested too deeply"
+        if not remaining_depth:
+            yield "the object is nested too deeply"
             return
         for item in value:
             if item is None:
-                yield "a list in it has an empty item"
+                yield "a list contains null"
             elif isinstance(item, (dict, list)):
-                yield from _flaws(item, levels - 1)
+                yield from _iter_unsupported_reasons(item, remaining_depth - 1)
 
 
-def text_for_kustomize(manifests: Iterable[Manifest]) -> str:
-    """A YAML stream of objects that fit, one per document."""
-    texts = (
-        json.dumps(_with_annotations(_carried(manifest), _hidden_key), ensure_ascii=False) for manifest in manifests
-    )
-    return "".join(f"---\n{text}\n" for text in texts)
-
-
-def manifests_of_kustomize(text: str) -> list[Manifest]:
-    """What kustomize made of such a stream.
-
-    :raises DocumentError: a patch made a value that is none in JSON.
-    """
-    values = [document.value for document in read_documents(text, "patched objects")]
-    if _CARRIED not in text:
-        return values
-    return [_with_annotations(_restored(value), _shown_key) for value in values]
-
-
-def _with_annotations(manifest: Any, name: Callable[[str], str]) -> Any:
-    """The object with its annotations under other names."""
+def _rename_annotations(manifest: Any, rename: Callable[[str], str]) -> Any:
     metadata = manifest.get("metadata") if isinstance(manifest, dict) else None
     annotations = metadata.get("annotations") if isinstance(metadata, dict) else None
     if not metadata or not isinstance(annotations, dict):
         return manifest
-    named = {name(key): value for key, value in annotations.items()}
-    return {**manifest, "metadata": {**metadata, "annotations": named}}
+    renamed = {rename(key): value for key, value in annotations.items()}
+    return {**manifest, "metadata": {**metadata, "annotations": renamed}}
 
 
-def _hidden_key(key: str) -> str:
-    carried = key.startswith((_INTERNAL, _CARRIED)) or key in _OF_KUSTOMIZE
-    return f"{_CARRIED}{key}" if carried else key
+def _escape_key(key: str) -> str:
+    needs_escape = key.startswith((_INTERNAL_ANNOTATION_PREFIX, _ESCAPE_PREFIX)) or key in _KUSTOMIZE_ANNOTATIONS
+    return f"{_ESCAPE_PREFIX}{key}" if needs_escape else key
 
 
-def _shown_key(key: str) -> str:
-    return key.removeprefix(_CARRIED)
+def _unescape_key(key: str) -> str:
+    return key.removeprefix(_ESCAPE_PREFIX)
 
 
-def _carried(value: Any) -> Any:
+def _escape_values(value: Any) -> Any:
     match value:
         case dict():
-            return {key: _carried(item) for key, item in value.items()}
+            return {key: _escape_values(item) for key, item in value.items()}
         case list():
-            return [_carried(item) for item in value]
-        case str() if _NOT_IN_YAML.search(value) or value.startswith(_CARRIED):
-            return _CARRIED + json.dumps(value)
-        case int() if abs(value) >= EXACT_INTEGERS:
-            return _CARRIED + json.dumps(value)
+            return [_escape_values(item) for item in value]
+        case str() if _UNSAFE_CHARACTER.search(value) or value.startswith(_ESCAPE_PREFIX):
+            return _ESCAPE_PREFIX + json.dumps(value)
+        case int() if abs(value) >= EXACT_INTEGER_LIMIT:
+            return _ESCAPE_PREFIX + json.dumps(value)
     return value
 
 
-def _restored(value: Any) -> Any:
+def _unescape_values(value: Any) -> Any:
     match value:
         case dict():
-            return {key: _restored(item) for key, item in value.items()}
+            return {key: _unescape_values(item) for key, item in value.items()}
         case list():
-            return [_restored(item) for item in value]
-        case str() if value.startswith(_CARRIED):
-            # A patch may write anything.
+            return [_unescape_values(item) for item in value]
+        case str() if value.startswith(_ESCAPE_PREFIX):
+            # A patch can write an invalid escape.
             with contextlib.suppress(ValueError):
-                return json.loads(value.removeprefix(_CARRIED))
+                return json.loads(value.removeprefix(_ESCAPE_PREFIX))
     return value

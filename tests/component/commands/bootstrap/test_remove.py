@@ -1,4 +1,4 @@
-"""Tests for removing the bootstrap while other runs are still writing."""
+"""Remove the bootstrap from a fake API server without losing state, even while syncs are still writing."""
 
 from __future__ import annotations
 
@@ -11,89 +11,100 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.commands.bootstrap.remove import remove_bootstrap
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import BootstrapError
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions
-from tests.support.loopback import Exchange, Loopback
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import ConnectionOptions
+from tests.support.loopback import Exchange, LoopbackServer
 
-RBAC = "/apis/rbac.authorization.k8s.io/v1"
-BINDING = f"{RBAC}/clusterrolebindings/rendimiento-addons-platform"
-RECORDS = "/apis/rendimiento.ai/v1alpha1/addons"
-SECRETS = "/api/v1/namespaces/place/secrets"
-KIND = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/addons.rendimiento.ai"
+BINDING = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/rendimiento-addons-platform"
+ADDONS = "/apis/rendimiento.ai/v1alpha1/addons"
+CRD = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/addons.rendimiento.ai"
+NAMESPACE = "/api/v1/namespaces/state"
+SECRETS = f"{NAMESPACE}/secrets"
+KEY = f"{SECRETS}/addon-key"
+CRD_TITLE, KEY_TITLE = "CustomResourceDefinition addons.rendimiento.ai", "Secret state/addon-key"
+ADDON = {"metadata": {"name": "web", "uid": "1", "resourceVersion": "1"}}
 TOMBSTONE = {"metadata": {"name": "addon-web-tombstone", "labels": {"rendimiento.ai/state-of": "web"}}}
 
 
-class Cluster(Loopback):
-    """A fake API server in which every deleted object is immediately recreated with a new UID.
+class FakeServer(LoopbackServer):
+    """An API server that immediately recreates every deleted object with a new UID.
 
-    ``last_write`` is an object that another client creates when the platform binding is deleted.
+    `concurrent_write` is a collection path and an object that a sync creates when the platform binding is deleted.
     """
 
     def __init__(self) -> None:
-        self.objects = dict.fromkeys([BINDING, KIND, f"{SECRETS}/addon-key"], 1)
-        self.lists: dict[str, list[Any]] = {RECORDS: [], SECRETS: [{"metadata": {"name": "addon-key"}}]}
-        self.last_write: tuple[str, Any] | None = None
-        self.asked: list[str] = []
-        super().__init__(self._answer)
+        self.uids = dict.fromkeys([BINDING, CRD, KEY, NAMESPACE], 1)
+        self.lists: dict[str, list[Any]] = {ADDONS: [], SECRETS: [{"metadata": {"name": "addon-key"}}]}
+        self.concurrent_write: tuple[str, Any] | None = None
+        self.deleted: list[str] = []
+        super().__init__(self._respond)
 
-    def _answer(self, request: Exchange) -> None:
+    def _respond(self, request: Exchange) -> None:
         path = urlsplit(request.path).path
-        self.asked.append(f"{request.command} {path}")
-        request.content()
+        request.read_body()
         if path == SECRETS:
             assert parse_qs(urlsplit(request.path).query)["fieldSelector"] == ["type=rendimiento.ai/state"]
-            assert "PartialObjectMetadataList" in request.headers["Accept"], "no value is needed"
+            assert "PartialObjectMetadataList" in request.headers["Accept"], "Secret data must not be listed"
         if request.command == "DELETE":
-            self.objects[path] += 1
-            if path == BINDING and self.last_write:
-                place, written = self.last_write
-                self.lists[place].append(written)
-        found: Any = {"kind": "Status", "code": 404, "reason": "NotFound", "details": {"name": "x"}}
-        if path in self.lists:
-            found = {"metadata": {}, "items": self.lists[path]}
-        elif path.endswith("/leases"):
-            found = {"metadata": {}, "items": []}
-        elif path in self.objects:
-            found = {"metadata": {"name": path.rpartition("/")[2], "uid": str(self.objects[path])}}
-        request.reply(found.get("code", 200), json.dumps(found).encode(), "application/json")
+            self.deleted.append(path)
+            self.uids[path] += 1
+            if path == BINDING and self.concurrent_write:
+                collection, manifest = self.concurrent_write
+                self.lists[collection].append(manifest)
+        response: Any = {"kind": "Status", "code": 404, "reason": "NotFound", "details": {"name": "x"}}
+        if path in self.lists or path.endswith("/leases"):
+            response = {"metadata": {}, "items": self.lists.get(path, [])}
+        elif path in self.uids:
+            response = {"metadata": {"name": path.rpartition("/")[2], "uid": str(self.uids[path])}}
+        request.reply(response.get("code", 200), json.dumps(response).encode(), "application/json")
 
 
 @pytest.fixture
-def cluster() -> Iterator[Cluster]:
-    with Cluster() as made:
-        yield made
+def server() -> Iterator[FakeServer]:
+    with FakeServer() as server:
+        yield server
 
 
-def deleted(cluster: Cluster) -> list[str]:
-    return [asked.removeprefix("DELETE ") for asked in cluster.asked if asked.startswith("DELETE")]
-
-
-def take_back(cluster: Cluster, *, purge: bool = False) -> list[str]:
-    removed = remove_bootstrap(AccessOptions(host=cluster.url), "place", purge=purge, check=False)
-    return [f"{one.state} {one.title}" for one in removed]
+def remove(server: FakeServer, *, purge: bool = False, check_mode: bool = False) -> dict[str, str]:
+    """Remove the bootstrap. Return `removed`, or the reason code for keeping it, for each object by title."""
+    changes = remove_bootstrap(ConnectionOptions(host=server.url), "state", purge=purge, check_mode=check_mode)
+    return {change.title: change.reason.code if change.reason else change.state for change in changes}
 
 
 @pytest.mark.parametrize(
-    ("place", "written", "said"),
-    [
-        (RECORDS, {"metadata": {"name": "web", "uid": "1", "resourceVersion": "1"}}, "the Addon record web"),
-        (SECRETS, TOMBSTONE, "the tombstone of web"),
-    ],
+    ("collection", "manifest", "title"), [(ADDONS, ADDON, "Addon resource web"), (SECRETS, TOMBSTONE, "tombstone web")]
 )
 def test_removal_stops_when_state_is_written_concurrently(
-    cluster: Cluster, place: str, written: Any, said: str
+    server: FakeServer, collection: str, manifest: Any, title: str
 ) -> None:
-    cluster.last_write = place, written
-    with pytest.raises(BootstrapError, match=f"are removed, but meanwhile came {said}. Run again"):
-        take_back(cluster)
-    assert deleted(cluster) == [BINDING]
-    # Purging also removes the object that was written last.
-    cluster.last_write = None
-    removed = take_back(cluster, purge=True)
-    if place == RECORDS:
-        assert "removed Addon web" in removed
-    assert KIND in deleted(cluster)
+    server.concurrent_write = collection, manifest
+    with pytest.raises(BootstrapError, match=title) as raised:
+        remove(server)
+    assert (raised.value.code, server.deleted) == (Code.BOOTSTRAP_FAILED, [BINDING])
+
+    server.concurrent_write = None
+    assert ("Addon web" in remove(server, purge=True)) == (collection == ADDONS)
+    assert CRD in server.deleted
 
 
-def test_removal_does_not_wait_for_recreated_object(cluster: Cluster) -> None:
-    assert "removed CustomResourceDefinition addons.rendimiento.ai" in take_back(cluster)
-    assert deleted(cluster) == [BINDING, KIND, f"{SECRETS}/addon-key"]
+def test_removal_does_not_wait_for_recreated_object(server: FakeServer) -> None:
+    assert remove(server)[CRD_TITLE] == "removed"
+    assert server.deleted == [BINDING, CRD, KEY]
+
+
+@pytest.mark.parametrize(
+    ("collection", "manifest", "deleted"), [(ADDONS, ADDON, [BINDING]), (SECRETS, TOMBSTONE, [BINDING, CRD])]
+)
+def test_removal_keeps_state_that_is_in_use(
+    server: FakeServer, collection: str, manifest: Any, deleted: list[str]
+) -> None:
+    server.lists[collection].append(manifest)
+    preview = remove(server, check_mode=True)
+    assert (preview[KEY_TITLE], server.deleted) == (Code.STATE_IN_USE, [])
+    assert (remove(server), server.deleted) == (preview, deleted)
+
+
+@pytest.mark.parametrize("purge", [False, True])
+def test_removal_never_deletes_the_state_namespace(server: FakeServer, purge: bool) -> None:
+    assert remove(server, purge=purge)["Namespace state"] == Code.PROTECTED_KIND
+    assert NAMESPACE not in server.deleted

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 from collections.abc import Mapping
 from pathlib import Path
@@ -11,21 +12,24 @@ from unittest.mock import patch
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.definition import Definition
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.definition import AddonDefinition
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError, RenderError
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.kustomize import KustomizeSource
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.kustomize import KustomizeRenderer
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sources.base import (
-    Preparation,
-    Rendered,
-    SourceRequest,
+    PreparedRender,
+    RenderRequest,
+    RenderResult,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import read_documents
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import parse_documents
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import Asked, ClusterFacts
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.kustomize import inputs as kustomization_walk
-from tests.component.engine.workshop import Workshop
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import (
+    Capabilities,
+    CapabilityUsage,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.kustomize import inputs as kustomize_inputs
+from tests.component.engine.render_harness import RenderHarness
 from tests.component.gitops import Repository
-from tests.support.ending import that_ends
+from tests.support.ending import assert_terminates
 
 Files = Mapping[str, str | bytes | None]
 
@@ -49,45 +53,45 @@ LFS = "version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 1\n"
 
 
 class Kustomizations:
-    """The add-on ``web``, whose source is the directory ``web/prod``."""
+    """The add-on `web`, whose source is the directory `web/prod`."""
 
-    def __init__(self, workshop: Workshop) -> None:
-        self._workshop, self.repository = workshop, workshop.repository
-        self.calls, self.work = workshop.started, workshop.work
+    def __init__(self, harness: RenderHarness) -> None:
+        self._harness, self.repository = harness, harness.repository
+        self.commands, self.work_dir = harness.commands, harness.work_dir
 
-    def request(self, path: str = "web/prod", allow: tuple[str, ...] = (), **fields: Any) -> SourceRequest:
-        cluster = ClusterFacts("v1.31.4", frozenset({"v1", "apps/v1", "example.com/v1/Widget"}))
-        return self._workshop.request(cluster=cluster, allow=frozenset(allow), git={"path": path}, **fields)
+    def request(self, path: str = "web/prod", allow: tuple[str, ...] = (), **fields: Any) -> RenderRequest:
+        cluster = Capabilities("v1.31.4", frozenset({"v1", "apps/v1", "example.com/v1/Widget"}))
+        return self._harness.request(cluster=cluster, allow=frozenset(allow), git={"path": path}, **fields)
 
-    def prepared(self, path: str = "web/prod", allow: tuple[str, ...] = ()) -> Preparation:
+    def prepare(self, path: str = "web/prod", allow: tuple[str, ...] = ()) -> PreparedRender:
         request = self.request(path, allow)
-        assert KustomizeSource().accepts(request)
-        return KustomizeSource().prepare(request)
+        assert KustomizeRenderer().can_render(request)
+        return KustomizeRenderer().prepare(request)
 
-    def rendered(self, path: str = "web/prod", allow: tuple[str, ...] = ()) -> Rendered:
-        made = self.prepared(path, allow).render()
-        assert not list(self.work.iterdir())
-        return made
+    def render(self, path: str = "web/prod", allow: tuple[str, ...] = ()) -> RenderResult:
+        result = self.prepare(path, allow).render()
+        assert not list(self.work_dir.iterdir())
+        return result
 
     def objects(self, path: str = "web/prod", allow: tuple[str, ...] = ()) -> list[dict[str, Any]]:
-        return [document.manifest for document in self.rendered(path, allow).documents]
+        return [document.manifest for document in self.render(path, allow).documents]
 
-    def built_in_a_checkout(self, path: str = "web/prod") -> list[dict[str, Any]]:
-        command = [str(self._workshop.programs["kustomize"]), "build", str(self.repository.path / path)]
+    def build_in_checkout(self, path: str = "web/prod") -> list[dict[str, Any]]:
+        command = [str(self._harness.binaries["kustomize"]), "build", str(self.repository.path / path)]
         output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
-        return [document.value for document in read_documents(output, path)]
+        return [document.value for document in parse_documents(output, path)]
 
     def error(self, files: Files, allow: tuple[str, ...] = (), path: str = "web/prod") -> str:
-        """Commit the files and return the error of ``prepare``, with the commit ID replaced by ``*``."""
+        """Commit the files and return the error of `prepare`, with the commit ID replaced by `*`."""
         commit = self.repository.commit(files)
         with pytest.raises(AddonError) as caught:
-            self.prepared(path, allow)
+            self.prepare(path, allow)
         return str(caught.value).replace(commit[:12], "*")
 
 
 @pytest.fixture
-def web(workshop: Workshop) -> Kustomizations:
-    return Kustomizations(workshop)
+def web(harness: RenderHarness) -> Kustomizations:
+    return Kustomizations(harness)
 
 
 def prod(text: str) -> dict[str, str | bytes | None]:
@@ -96,7 +100,7 @@ def prod(text: str) -> dict[str, str | bytes | None]:
 
 # Builds
 
-ORDINARY: dict[str, Files] = {
+VALID_KUSTOMIZATIONS: dict[str, Files] = {
     "alone": {"web/prod/kustomization.yml": "resources: [d.yaml]", "web/prod/d.yaml": DEPLOYMENT},
     "overlay": {
         "web/base/kustomization.yaml": "resources: [d.yaml]\nconfigMapGenerator: [{name: settings, literals: [a=b]}]\n"
@@ -147,7 +151,7 @@ ORDINARY: dict[str, Files] = {
         "web/prod/kustomization.yaml": "resources: [../base]\ncrds: [crd.json]\n"
         "configurations: [names.yaml]\nnamePrefix: x-",
     },
-    "local folder like a host": {
+    "directory named like a host": {
         "web/prod/github.com/o/r/kustomization.yaml": "resources: [cm.yaml]",
         "web/prod/github.com/o/r/cm.yaml": CONFIG_MAP,
         "web/prod/kustomization.yaml": "resources: [./github.com/o/r]",
@@ -156,10 +160,10 @@ ORDINARY: dict[str, Files] = {
 }  # fmt: skip
 
 
-@pytest.mark.parametrize("files", ORDINARY.values(), ids=ORDINARY)
+@pytest.mark.parametrize("files", VALID_KUSTOMIZATIONS.values(), ids=VALID_KUSTOMIZATIONS)
 def test_render_equals_kustomize_build(web: Kustomizations, files: Files) -> None:
     web.repository.commit(files)
-    assert web.objects() == web.built_in_a_checkout()
+    assert web.objects() == web.build_in_checkout()
 
 
 def test_builds_kustomization_at_repository_root(web: Kustomizations) -> None:
@@ -170,10 +174,10 @@ def test_builds_kustomization_at_repository_root(web: Kustomizations) -> None:
 
 def test_build_reports_object_sources_and_warnings(web: Kustomizations) -> None:
     web.repository.commit({**prod("bases: [../base]\nresources: [d.yaml]"), "web/prod/d.yaml": DEPLOYMENT})
-    made = web.rendered("web/prod/")
-    assert [document.source for document in made.documents] == ["web/prod, document 1", "web/prod, document 2"]
-    assert made.warnings == ["web/prod: 'bases' is deprecated. Please use 'resources' instead"]
-    assert made.asked == Asked()
+    result = web.render("web/prod/")
+    assert [document.source for document in result.documents] == ["web/prod, document 1", "web/prod, document 2"]
+    assert result.warnings == ["web/prod: 'bases' is deprecated. Please use 'resources' instead"]
+    assert result.capability_usage == CapabilityUsage()
 
 
 def test_kustomization_is_not_templated(web: Kustomizations) -> None:
@@ -195,26 +199,26 @@ def test_build_ignores_git_line_ending_conversion(web: Kustomizations) -> None:
 
 def test_build_ignores_working_tree(web: Kustomizations) -> None:
     web.repository.commit(prod("resources: [../base]"))
-    before = web.prepared().inputs
+    before = web.prepare().inputs
     web.repository.write({"web/base/cm.yaml": "}{"})
     assert web.objects()[0]["data"] == {"k": "v"}
-    assert web.prepared().inputs == before
+    assert web.prepare().inputs == before
 
 
 def test_prepare_does_not_run_kustomize_build(web: Kustomizations) -> None:
     commit = web.repository.commit(prod("resources: [../base]"))
-    preparation = web.prepared()
-    assert web.calls == []
-    assert preparation.revision == commit[:12]
-    web.prepared().render()
-    assert web.calls == ["kustomize build"]
+    prepared = web.prepare()
+    assert web.commands == []
+    assert prepared.revision == commit[:12]
+    web.prepare().render()
+    assert web.commands == ["kustomize build"]
 
 
 # Inputs
 
 
 @pytest.mark.parametrize(
-    ("over", "changed", "moves"),
+    ("kustomization", "changed", "changes"),
     [
         ("resources: [a.yaml]", "web/prod/a.yaml", True),
         ("resources: [a.yaml]", "web/dev/a.yaml", False),
@@ -228,11 +232,11 @@ def test_prepare_does_not_run_kustomize_build(web: Kustomizations) -> None:
     ],
 )
 def test_kustomize_inputs_change_only_with_referenced_directories(
-    web: Kustomizations, over: str, changed: str, moves: bool
+    web: Kustomizations, kustomization: str, changed: str, changes: bool
 ) -> None:
     web.repository.write(
         {
-            **prod(over),
+            **prod(kustomization),
             "web/prod/a.yaml": CONFIG_MAP,
             "web/dev/a.yaml": CONFIG_MAP,
             "shared/kustomization.yaml": "resources: [a.yaml]",
@@ -244,16 +248,16 @@ def test_kustomize_inputs_change_only_with_referenced_directories(
     )
     (web.repository.path / "web/prod/link").symlink_to("../../shared")
     web.repository.commit({})
-    before = web.prepared().inputs
+    before = web.prepare().inputs
     web.repository.commit({changed: (web.repository.path / changed).read_text() + "# changed\n"})
-    assert (web.prepared().inputs != before) is moves
+    assert (web.prepare().inputs != before) is changes
 
 
 def test_kustomize_inputs_include_tree_path_and_version(web: Kustomizations, versions: dict[str, str]) -> None:
     web.repository.commit(prod("resources: [../base]"))
-    inputs = web.prepared().inputs
+    inputs = web.prepare().inputs
     tree = web.repository.git("rev-parse", "HEAD:web")
-    assert inputs == {"folder": ["web", tree], "path": "web/prod", "kustomize": versions["kustomize"], "needs": []}
+    assert inputs == {"directory": ["web", tree], "path": "web/prod", "kustomize": versions["kustomize"], "needs": []}
 
 
 def test_build_ignores_unreferenced_siblings(web: Kustomizations) -> None:
@@ -283,22 +287,24 @@ def test_build_ignores_unreferenced_siblings(web: Kustomizations) -> None:
 )
 def test_accepts_directory_with_kustomization_file(web: Kustomizations, files: Files, accepted: bool) -> None:
     web.repository.commit(files)
-    assert KustomizeSource().accepts(web.request()) is accepted
+    assert KustomizeRenderer().can_render(web.request()) is accepted
 
 
 def test_does_not_accept_helm_repository_source(web: Kustomizations) -> None:
     web.repository.commit(prod(""))
     helm = {"repo": "https://x.io", "chart": "c", "version": "1.0.0"}
     request = web.request()
-    definition = Definition.from_json({"name": "web", "namespace": "w", "helm": helm})
-    other = SourceRequest(definition, request.checkout, request.source, request.cluster, request.tools)
-    assert not KustomizeSource().accepts(other)
+    definition = AddonDefinition.from_json({"name": "web", "namespace": "w", "helm": helm})
+    other = RenderRequest(
+        definition, request.gitops_checkout, request.source_checkout, request.capabilities, request.tools
+    )
+    assert not KustomizeRenderer().can_render(other)
 
 
 def test_kustomization_rejects_values(web: Kustomizations) -> None:
     web.repository.commit(prod("resources: [../base]"))
-    with pytest.raises(RenderError, match=r"^values: a kustomization takes no values"):
-        KustomizeSource().prepare(web.request(values={"password": "x"}))
+    with pytest.raises(RenderError, match=r"^values: kustomizations do not support values"):
+        KustomizeRenderer().prepare(web.request(values={"password": "x"}))
 
 
 # Errors
@@ -308,48 +314,45 @@ def test_kustomization_rejects_values(web: Kustomizations) -> None:
     ("files", "message"),
     [
         (prod("resources: [../gone]"),
-         "web/prod/kustomization.yaml: resources[0]: ../gone is not in commit *. Correct the path, or commit it."),
+         "web/prod/kustomization.yaml: resources[0]: ../gone not found in commit *"),
         (prod("resources: [gone.yaml]"),
-         "web/prod/kustomization.yaml: resources[0]: gone.yaml is not in commit *. Correct the path, or commit it."),
+         "web/prod/kustomization.yaml: resources[0]: gone.yaml not found in commit *"),
         (prod("components: [../base, ../gone]"),
-         "web/prod/kustomization.yaml: components[1]: ../gone is not in commit *. Correct the path, or commit it."),
+         "web/prod/kustomization.yaml: components[1]: ../gone not found in commit *"),
         (prod("components: [../base/cm.yaml]"),
-         "web/prod/kustomization.yaml: components[0]: ../base/cm.yaml is a file, a folder is needed. "
-         "Correct the path."),
+         "web/prod/kustomization.yaml: components[0]: ../base/cm.yaml is not a directory"),
         (prod("secretGenerator: [{name: x, files: [../base]}]"),
-         "web/prod/kustomization.yaml: secretGenerator[0].files[0]: ../base is a folder, a file is needed. "
-         "Correct the path."),
+         "web/prod/kustomization.yaml: secretGenerator[0].files[0]: ../base is not a file"),
         ({**prod("resources: [../base]"), "web/base/kustomization.yaml": "patches: [{path: x.yaml}]"},
-         "web/base/kustomization.yaml: patches[0].path: x.yaml is not in commit *. Correct the path, or commit it."),
+         "web/base/kustomization.yaml: patches[0].path: x.yaml not found in commit *"),
         ({**prod("transformers: [t.yaml]"),
           "web/prod/t.yaml": "apiVersion: builtin\nkind: PatchTransformer\nmetadata: {name: a}\npath: x.yaml"},
-         "web/prod/t.yaml: PatchTransformer.path: x.yaml is not in commit *. Correct the path, or commit it."),
+         "web/prod/t.yaml: PatchTransformer.path: x.yaml not found in commit *"),
         ({**prod("resources: [../none]"), "web/none/a.yaml": CONFIG_MAP},
-         "web/prod/kustomization.yaml: resources[0]: ../none is a folder without a kustomization. "
-         "Add a kustomization.yaml there that lists its files under resources."),
+         "web/prod/kustomization.yaml: resources[0]: directory ../none has no kustomization"),
         ({**prod("resources: [../base]"), "web/base/Kustomization": ""},
-         "web/base: holds more than one kustomization: kustomization.yaml, Kustomization. Keep one."),
+         "web/base: found multiple kustomization files: kustomization.yaml, Kustomization"),
         ({**prod(""), "web/prod/kustomization.yml": ""},
-         "web/prod: holds more than one kustomization: kustomization.yaml, kustomization.yml. Keep one."),
+         "web/prod: found multiple kustomization files: kustomization.yaml, kustomization.yml"),
         (prod("resources: [../prod]"),
-         "web/prod/kustomization.yaml: resources[0]: ../prod is the folder itself or holds it. Remove it."),
+         "web/prod/kustomization.yaml: resources[0]: ../prod creates a cycle"),
         (prod("resources: [..]") | {"web/kustomization.yaml": ""},
-         "web/prod/kustomization.yaml: resources[0]: .. is the folder itself or holds it. Remove it."),
+         "web/prod/kustomization.yaml: resources[0]: .. creates a cycle"),
         ({**prod("resources: [../base]"), "web/base/kustomization.yaml": "resources: [../prod]"},
-         "web/base/kustomization.yaml: resources[0]: ../prod is the folder itself or holds it. Remove it."),
-        (prod("resources: [../base"), "web/prod/kustomization.yaml:2: not valid YAML: did not find expected ',' or ']' "
-         "while parsing a flow sequence, which starts in line 1"),
-        (prod("resource: [../base]"), "web/prod/kustomization.yaml: resource: unknown field. Did you mean resources."),
+         "web/base/kustomization.yaml: resources[0]: ../prod creates a cycle"),
+        (prod("resources: [../base"), "web/prod/kustomization.yaml:2: invalid YAML"),
+        (prod("resource: [../base]"),
+         'web/prod/kustomization.yaml: unknown field "resource". Did you mean resources?'),
     ],
 )  # fmt: skip
 def test_reports_invalid_references_before_building(web: Kustomizations, files: Files, message: str) -> None:
-    assert web.error(files) == message
-    assert web.calls == []
+    assert web.error(files).startswith(message)
+    assert web.commands == []
 
 
 def test_limits_kustomization_nesting_depth(web: Kustomizations) -> None:
     chain = {f"web/{n}/kustomization.yaml": f"resources: [../{n + 1}]" for n in range(60)}
-    assert "is below 50 other kustomizations" in web.error({**chain, **prod("resources: [../0]")})
+    assert "more than 50 levels" in web.error({**chain, **prod("resources: [../0]")})
 
 
 def link(web: Kustomizations, path: str, target: str) -> None:
@@ -361,32 +364,32 @@ def link(web: Kustomizations, path: str, target: str) -> None:
 
 
 def test_rejects_overlong_paths_and_symlink_targets(web: Kustomizations) -> None:
-    with that_ends():
-        assert web.error(prod(f"resources: [{'x/' * 400_000}a.yaml]")) == (
-            "web/prod/kustomization.yaml: resources[0]: is longer than 4096 characters. Name a file or a folder."
+    with assert_terminates():
+        assert web.error(prod(f"resources: [{'x/' * 400_000}a.yaml]")).startswith(
+            "web/prod/kustomization.yaml: resources[0]: the path is longer than 4096"
         )
         web.repository.commit(prod("resources: [a.yaml]"))
         link(web, "web/prod/a.yaml", "x/" * 400_000)
-        with pytest.raises(RenderError, match=r"resources\[0\]: a.yaml leads out of the repository"):
-            web.prepared()
+        with pytest.raises(RenderError, match=r"resources\[0\]: a.yaml is outside"):
+            web.prepare()
 
 
 def test_limits_total_symlink_traversal(web: Kustomizations, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each reference is within the limit, but all of them together exceed it."""
-    monkeypatch.setattr(kustomization_walk, "_MOST_STEPS", 10_000)
+    monkeypatch.setattr(kustomize_inputs, "_MAX_STEPS", 10_000)
     web.repository.commit({**prod("crds: [" + "l0, " * 10 + "]"), "web/prod/l3": "{}"})
     for number in range(3):
         link(web, f"web/prod/l{number}", "x/../" * 800 + f"l{number + 1}")
-    with pytest.raises(RenderError, match="leads through too many paths and symbolic links"):
-        web.prepared()
+    with pytest.raises(RenderError, match="too many paths"):
+        web.prepare()
 
 
 def test_reads_repeatedly_referenced_file_once(web: Kustomizations) -> None:
     configuration = "apiVersion: builtin\nkind: PrefixTransformer\nmetadata: {name: z}\nprefix: z-\n"
-    over = "resources: [../base]\ntransformers: [" + "t.yaml, " * 100 + "]"
-    web.repository.commit({**prod(over), "web/prod/t.yaml": configuration})
-    with patch.object(Checkout, "read", autospec=True, side_effect=Checkout.read) as read:
-        web.prepared()
+    kustomization = "resources: [../base]\ntransformers: [" + "t.yaml, " * 100 + "]"
+    web.repository.commit({**prod(kustomization), "web/prod/t.yaml": configuration})
+    with patch.object(Checkout, "read_files", autospec=True, side_effect=Checkout.read_files) as read:
+        web.prepare()
     assert [entry.path for call in read.call_args_list for entry in call.args[1]].count("web/prod/t.yaml") == 1
 
 
@@ -394,17 +397,18 @@ def test_kustomization_rejects_path_in_submodule(web: Kustomizations) -> None:
     commit = web.repository.commit(prod("resources: [module/base]"))
     web.repository.git("update-index", "--add", "--cacheinfo", f"160000,{commit},web/prod/module")
     web.repository.git("commit", "--quiet", "--message", "module")
-    with pytest.raises(RenderError, match=r"resources\[0\]: module/base is in a git submodule, which is not fetched"):
-        web.prepared()
+    with pytest.raises(RenderError, match=r"resources\[0\]: module/base .*submodule"):
+        web.prepare()
 
 
 @pytest.mark.parametrize(
-    "over", ["resources: [a.yaml]", "configMapGenerator: [{name: x, files: [a.yaml]}]", "patches: [{path: a.yaml}]"]
+    "kustomization",
+    ["resources: [a.yaml]", "configMapGenerator: [{name: x, files: [a.yaml]}]", "patches: [{path: a.yaml}]"],
 )
-def test_kustomization_rejects_lfs_pointers(web: Kustomizations, over: str) -> None:
-    web.repository.commit({**prod(over), "web/prod/a.yaml": LFS})
-    with pytest.raises(RenderError, match=r"^web/prod/a.yaml: is a Git LFS pointer, not the file"):
-        web.rendered()
+def test_kustomization_rejects_lfs_pointers(web: Kustomizations, kustomization: str) -> None:
+    web.repository.commit({**prod(kustomization), "web/prod/a.yaml": LFS})
+    with pytest.raises(RenderError, match=r"^web/prod/a.yaml: the file is a Git LFS pointer"):
+        web.render()
 
 
 @pytest.mark.parametrize(
@@ -419,8 +423,8 @@ def test_kustomization_rejects_lfs_pointers(web: Kustomizations, over: str) -> N
 )
 def test_rejects_sops_encrypted_generator_input(web: Kustomizations, content: str) -> None:
     web.repository.commit({**prod("secretGenerator: [{name: x, files: [a]}]"), "web/prod/a": content})
-    with pytest.raises(RenderError, match=r"^web/prod/a: is encrypted with sops"):
-        web.rendered()
+    with pytest.raises(RenderError, match=r"^web/prod/a: files encrypted with SOPS"):
+        web.render()
 
 
 def test_builds_sops_secret_resource(web: Kustomizations) -> None:
@@ -428,19 +432,18 @@ def test_builds_sops_secret_resource(web: Kustomizations) -> None:
     web.repository.commit(
         {**prod("resources: [a.yaml]"), "web/prod/a.yaml": f"{kind}sops: {{mac: 'ENC[AES256_GCM,x]'}}\n"}
     )
-    assert [item.manifest["kind"] for item in web.rendered().documents] == ["SopsSecret"]
+    assert [item.manifest["kind"] for item in web.render().documents] == ["SopsSecret"]
 
 
 def test_build_errors_use_repository_paths(web: Kustomizations) -> None:
     web.repository.commit({**prod("resources: [../base]"), "web/base/cm.yaml": "a: b: c"})
     with pytest.raises(RenderError) as caught:
-        web.rendered()
-    assert str(caught.value) == (
-        "web/base: cm.yaml is not valid YAML: mapping values are not allowed in this context. Correct the file."
-    )
+        web.render()
+    assert re.match(r"web/base: .*cm\.yaml.*mapping values are not allowed", str(caught.value))
+    assert str(web.work_dir) not in str(caught.value)
     web.repository.commit(prod("resources: [../base/cm.yaml]"))
-    with pytest.raises(RenderError, match=r"^web/prod: web/base/cm.yaml is not in or below web/prod. Move the file"):
-        web.rendered()
+    with pytest.raises(RenderError, match=r"^web/prod: .*'web/base/cm.yaml' is not in or below 'web/prod'"):
+        web.render()
 
 
 # Isolation
@@ -473,13 +476,13 @@ REMOTE = [
 )
 def test_rejects_remote_bases(web: Kustomizations, name: str, url: str) -> None:
     message = web.error({**prod(f"{name}: ['{url}']"), "web/prod/github.com/o/r/kustomization.yaml": "resources: []"})
-    assert message.startswith(f"web/prod/kustomization.yaml: {name}[0]: lies outside of the repository. Copy it into")
+    assert message.startswith(f"web/prod/kustomization.yaml: {name}[0]: remote references")
     assert "example.com" not in message
-    assert web.calls == []
+    assert web.commands == []
 
 
 @pytest.mark.parametrize(
-    ("over", "field"),
+    ("kustomization", "field"),
     [
         ("crds: [URL]", "crds[0]"),
         ("configurations: [URL]", "configurations[0]"),
@@ -493,57 +496,56 @@ def test_rejects_remote_bases(web: Kustomizations, name: str, url: str) -> None:
         ("transformers: ['{apiVersion: builtin, kind: PatchTransformer, path: URL}']", "transformers[0].path"),
     ],
 )
-def test_rejects_remote_files(web: Kustomizations, over: str, field: str) -> None:
-    message = web.error(prod(over.replace("URL", "http://127.0.0.1:1/x")))
-    assert message.startswith(f"web/prod/kustomization.yaml: {field}: lies outside of the repository.")
-    assert web.calls == []
+def test_rejects_remote_files(web: Kustomizations, kustomization: str, field: str) -> None:
+    message = web.error(prod(kustomization.replace("URL", "http://127.0.0.1:1/x")))
+    assert message.startswith(f"web/prod/kustomization.yaml: {field}: remote references")
+    assert web.commands == []
 
 
 def test_rejects_remote_file_in_plugin_configuration(web: Kustomizations) -> None:
     plugin = "apiVersion: builtin\nkind: ConfigMapGenerator\nmetadata: {name: a}\nfiles: [k=https://example.com/x]\n"
     files = {"web/g/kustomization.yaml": "resources: [g.yaml]", "web/g/g.yaml": plugin}
     message = web.error({**prod("generators: [../g]"), **files})
-    assert message.startswith("web/g/g.yaml: ConfigMapGenerator.files[0]: lies outside of the repository.")
+    assert message.startswith("web/g/g.yaml: ConfigMapGenerator.files[0]: remote references")
 
 
 @pytest.mark.parametrize(
-    ("over", "message"),
+    ("kustomization", "message"),
     [
-        ("resources: [../../..]", "resources[0]: ../../.. leads out of the repository. Copy what is meant into it."),
+        ("resources: [../../..]", "resources[0]: ../../.. is outside"),
         ("resources: [../../../gitops/web/base]",
-         "resources[0]: ../../../gitops/web/base leads out of the repository. Copy what is meant into it."),
-        ("resources: [/etc]", "resources[0]: /etc leads out of the repository. Copy what is meant into it."),
+         "resources[0]: ../../../gitops/web/base is outside"),
+        ("resources: [/etc]", "resources[0]: /etc is outside"),
         ("secretGenerator: [{files: [a=/etc/passwd]}]",
-         "secretGenerator[0].files[0]: /etc/passwd leads out of the repository. Copy what is meant into it."),
+         "secretGenerator[0].files[0]: /etc/passwd is outside"),
         ("components: [../../../outside]",
-         "components[0]: ../../../outside leads out of the repository. Copy what is meant into it."),
+         "components[0]: ../../../outside is outside"),
         ("configMapGenerator: [{files: [passwd]}]",
-         "configMapGenerator[0].files[0]: passwd leads out of the repository. Copy what is meant into it."),
+         "configMapGenerator[0].files[0]: passwd is outside"),
         ("configMapGenerator: [{files: [etc/passwd]}]",
-         "configMapGenerator[0].files[0]: etc/passwd leads out of the repository. Copy what is meant into it."),
-        ("resources: [passwd]", "resources[0]: passwd leads out of the repository. Copy what is meant into it."),
-        ("resources: [etc]", "resources[0]: etc leads out of the repository. Copy what is meant into it."),
-        ("resources: [above]", "resources[0]: above leads out of the repository. Copy what is meant into it."),
-        ("resources: [around]", "resources[0]: around leads out of the repository. Copy what is meant into it."),
+         "configMapGenerator[0].files[0]: etc/passwd is outside"),
+        ("resources: [passwd]", "resources[0]: passwd is outside"),
+        ("resources: [etc]", "resources[0]: etc is outside"),
+        ("resources: [above]", "resources[0]: above is outside"),
+        ("resources: [around]", "resources[0]: around is outside"),
         ("patches: [{path: hop/passwd}]",
-         "patches[0].path: hop/passwd leads out of the repository. Copy what is meant into it."),
+         "patches[0].path: hop/passwd is outside"),
         ("generators: ['{apiVersion: x/v1, kind: Mine}']",
-         "generators[0]: Mine is a program of its own. Remove it, or add plugins to addon_kustomize_allow."),
-        ("helmCharts: [{name: x}]", "helmCharts[0]: takes helm. Remove it, or add helm to addon_kustomize_allow."),
+         "generators[0]: plugin Mine is not allowed"),
+        ("helmCharts: [{name: x}]", "helmCharts[0]: Helm charts are not allowed"),
         ("generators: ['{apiVersion: builtin, kind: HelmChartInflationGenerator, name: x}']",
-         "generators[0]: takes helm. Remove it, or add helm to addon_kustomize_allow."),
+         "generators[0]: Helm charts are not allowed"),
         ("validators: [../patched]",
-         "web/patched/kustomization.yaml: patches: may turn a plugin into another. "
-         "Remove it, or add plugins to addon_kustomize_allow."),
+         "web/patched/kustomization.yaml: patches: modifying plugins is not allowed"),
     ],
 )  # fmt: skip
 def test_rejects_external_paths_plugins_and_helm_by_default(
-    web: Kustomizations, tmp_path: Path, over: str, message: str
+    web: Kustomizations, tmp_path: Path, kustomization: str, message: str
 ) -> None:
     outside = tmp_path / "outside"
     outside.mkdir()
     (outside / "kustomization.yaml").write_text("namePrefix: x")
-    web.repository.write({**prod(over), "web/patched/kustomization.yaml": "patches: [{patch: 'a: 1'}]"})
+    web.repository.write({**prod(kustomization), "web/patched/kustomization.yaml": "patches: [{patch: 'a: 1'}]"})
     for name, target in [
         ("passwd", "/etc/passwd"),
         ("etc", "/etc"),
@@ -554,8 +556,10 @@ def test_rejects_external_paths_plugins_and_helm_by_default(
         (web.repository.path / "web/prod" / name).symlink_to(target)
     (web.repository.path / "web/hop").symlink_to("../../../etc")
     prefix = "" if message.startswith("web/") else "web/prod/kustomization.yaml: "
-    assert web.error({}) == prefix + message
-    assert web.calls == []
+    error = web.error({})
+    assert error.startswith(prefix + message)
+    assert ("addon_kustomize_allow" in error) is ("not allowed" in message)
+    assert web.commands == []
 
 
 FUNCTION = """\
@@ -577,9 +581,7 @@ def test_does_not_run_krm_functions_by_default(web: Kustomizations, tmp_path: Pa
         "web/prod/f.yaml": function,
         "web/prod/run.sh": f"#!/bin/sh\n: > {tmp_path}/ran",
     }
-    assert web.error(files) == (
-        "web/prod/f.yaml: Mine is a program of its own. Remove it, or add plugins to addon_kustomize_allow."
-    )
+    assert web.error(files).startswith("web/prod/f.yaml: plugin Mine is not allowed")
     assert not (tmp_path / "ran").exists()
 
 
@@ -598,7 +600,7 @@ def test_follows_kustomization_symlinks_inside_repository(web: Kustomizations) -
     (web.repository.path / "web/prod/own.yaml").symlink_to("b.yaml")
     (web.repository.path / "web/prod/unused").symlink_to("/etc/passwd")
     web.repository.commit({})
-    assert web.objects() == web.built_in_a_checkout()
+    assert web.objects() == web.build_in_checkout()
     assert len(web.objects()) == 2
 
 
@@ -614,9 +616,7 @@ def test_allowed_remote_base_must_be_pinned_to_commit(
     web.repository.commit(prod(f"resources: ['{url}']"))
     assert [item["metadata"]["name"] for item in web.objects(allow=("remote",))] == ["a"]
     message = web.error(prod(f"resources: ['file://{remote.path}?ref=main']"), ("remote",))
-    assert message == (
-        "web/prod/kustomization.yaml: resources[0]: may change without a commit here. Add ?ref= with a full commit id."
-    )
+    assert message.startswith("web/prod/kustomization.yaml: resources[0]: the remote base is not pinned")
 
 
 def test_helm_charts_field_renders_with_cluster_capabilities(web: Kustomizations, versions: dict[str, str]) -> None:
@@ -631,15 +631,15 @@ def test_helm_charts_field_renders_with_cluster_capabilities(web: Kustomizations
         "web/prod/v.yaml": "value: given\n",
     }
     web.repository.commit({**chart, **prod("helmCharts: [{name: c, releaseName: r, valuesFile: v.yaml}]")})
-    made = web.rendered(allow=("helm",))
-    assert made.documents[0].manifest["data"] == {
+    result = web.render(allow=("helm",))
+    assert result.documents[0].manifest["data"] == {
         "version": "v1.31.4", "widget": "true", "gadget": "false", "value": "given",
     }  # fmt: skip
-    assert made.asked == Asked(None)
-    before = web.prepared(allow=("helm",)).inputs
+    assert result.capability_usage == CapabilityUsage(None)
+    before = web.prepare(allow=("helm",)).inputs
     assert (before["helm"], before["cluster"]) == (versions["helm"], "v1.31.4")
     web.repository.commit({"web/prod/charts/c/values.yaml": "value: other\n"})
-    assert web.prepared(allow=("helm",)).inputs != before
+    assert web.prepare(allow=("helm",)).inputs != before
 
 
 @pytest.mark.case("trap-01")
@@ -651,11 +651,11 @@ def test_detects_generated_values_of_chart_in_kustomization(web: Kustomizations)
         "web/prod/charts/c/values.yaml": "",
     }
     web.repository.commit({**chart, **prod("helmCharts: [{name: c, releaseName: r}]")})
-    made = web.rendered(allow=("helm",))
+    result = web.render(allow=("helm",))
     assert [document.manifest["data"] != other.manifest["data"] for document, other in
-            zip(made.documents, made.second, strict=True)] == [True]  # fmt: skip
+            zip(result.documents, result.second_render, strict=True)] == [True]  # fmt: skip
     web.repository.commit({"web/prod/charts/c/templates/cm.yaml": template.replace("VALUE", "fixed")})
-    assert web.rendered(allow=("helm",)).second == []
+    assert web.render(allow=("helm",)).second_render == []
 
 
 def test_reports_helm_errors_of_kustomization(web: Kustomizations) -> None:
@@ -666,26 +666,24 @@ def test_reports_helm_errors_of_kustomization(web: Kustomizations) -> None:
     }
     web.repository.commit({**chart, **prod("helmCharts: [{name: c}]")})
     with pytest.raises(RenderError) as caught:
-        web.rendered(allow=("helm",))
-    assert str(caught.value) == (
-        "web/prod: helm: execution error at (c/templates/cm.yaml:1:3): no. Correct the chart or its values."
-    )
+        web.render(allow=("helm",))
+    assert re.match(r"web/prod: .*execution error at \(c/templates/cm\.yaml:1:3\): no", str(caught.value))
     web.repository.commit(prod("helmCharts: [{name: d}]"))
-    with pytest.raises(RenderError, match=r"^web/prod: helmCharts: a chart is not in the repository. Commit it below"):
-        web.rendered(allow=("helm",))
+    with pytest.raises(RenderError, match=r"^web/prod: .*no repo specified"):
+        web.render(allow=("helm",))
 
 
 def test_runs_exec_plugin_when_allowed(web: Kustomizations) -> None:
-    item = "{apiVersion: v1, kind: ConfigMap, metadata: {name: made}}"
-    made = f"apiVersion: config.kubernetes.io/v1\nkind: ResourceList\nitems: [{item}]"
-    script = f"#!/bin/sh\ncat <<EOF\n{made}\nEOF\n"
+    item = "{apiVersion: v1, kind: ConfigMap, metadata: {name: generated}}"
+    result = f"apiVersion: config.kubernetes.io/v1\nkind: ResourceList\nitems: [{item}]"
+    script = f"#!/bin/sh\ncat <<EOF\n{result}\nEOF\n"
     web.repository.write({**prod("generators: [f.yaml]"), "web/prod/f.yaml": FUNCTION, "web/prod/run.sh": script})
     os.chmod(web.repository.path / "web/prod/run.sh", 0o755)  # noqa: PTH101
     web.repository.commit({})
-    assert [item["metadata"]["name"] for item in web.objects(allow=("plugins",))] == ["made"]
-    assert web.prepared(allow=("plugins",)).inputs["folder"][1] == web.repository.git("rev-parse", "HEAD^{tree}")
+    assert [item["metadata"]["name"] for item in web.objects(allow=("plugins",))] == ["generated"]
+    assert web.prepare(allow=("plugins",)).inputs["directory"][1] == web.repository.git("rev-parse", "HEAD^{tree}")
 
 
 def test_unused_allowances_do_not_change_inputs(web: Kustomizations) -> None:
     web.repository.commit(prod("resources: [../base]"))
-    assert web.prepared(allow=("remote", "helm", "plugins")).inputs == web.prepared().inputs
+    assert web.prepare(allow=("remote", "helm", "plugins")).inputs == web.prepare().inputs

@@ -1,161 +1,127 @@
-"""Tests for the session: credentials, retries, snapshots and concurrent work."""
+"""Redact secret values at each exit of an add-on's context, whatever their origin."""
 
 from __future__ import annotations
 
+import base64
 import json
-import stat
-import threading
-import time
-from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.codec import encode
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import UnreachableError
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import Timeouts
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.context import Session
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, Credential
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.snapshot import Snapshot
-from tests.support.fake_run import FakeRun
-from tests.support.loopback import Exchange, Loopback
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Bundle, BundleObject
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import ApplyRequest, ObjectReason, Plan
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError, PlanError
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.context import AddonContext
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import Credential
+from tests.support.fake_run import FakeRun, make_item, make_key
+from tests.support.loopback import Exchange, LoopbackServer
+
+PASSWORD = "correct-horse-battery"
+TEXT = f"marker {PASSWORD}"
+SECRET_PATH = "/api/v1/namespaces/web/secrets/a"
+SECRET = {
+    "apiVersion": "v1",
+    "kind": "Secret",
+    "metadata": {"name": "a", "namespace": "web"},
+    "data": {"key": base64.b64encode(PASSWORD.encode()).decode()},
+}
+BUNDLE = Bundle("web", "plain", "c", "r", "d", "k", [BundleObject(SECRET, "a.yaml")])
+
+Step = Callable[[AddonContext], object]
 
 
-def session(run: FakeRun, credential: Credential, access: AccessOptions) -> Session:
-    made = run.session
-    stored: dict[str, Any] = {"key": "00", "credential": credential.to_json(), "access": encode(access)}
-    run.directory.write_json("credential.json", stored)
-    return made
+@pytest.fixture(autouse=True)
+def status_writes(run: FakeRun) -> Iterator[list[dict[str, Any]]]:
+    """Start an API server that returns the Secret for every GET, and collect the status patches that it receives."""
+    writes: list[dict[str, Any]] = []
+
+    def handle(exchange: Exchange) -> None:
+        request = exchange.read_body()
+        response: dict[str, Any] = SECRET if exchange.command == "GET" else {}
+        if "/status" in exchange.path:
+            writes.append(json.loads(request)["status"])
+            response = {"metadata": {"name": "web", "resourceVersion": "2"}, "status": writes[-1]}
+        exchange.reply(200, json.dumps(response).encode(), "application/json")
+
+    with LoopbackServer(handle) as server:
+        run.credentials = Credential(server.url)
+        run.info.options.impersonate = "deployer"
+        run.add("web", status={})
+        yield writes
 
 
-def test_connection_writes_credentials_to_private_temporary_file(run: FakeRun) -> None:
-    run.info.options.impersonate = "acts"
-    credential = Credential("https://10.0.0.1", token="Bearer the-token")
-    with session(run, credential, AccessOptions()).connection() as connection:
-        file = connection.kubeconfig
-        assert stat.S_IMODE(file.stat().st_mode) == 0o600
-        assert stat.S_IMODE(file.parent.stat().st_mode) == 0o700
-        assert json.loads(file.read_text())["users"][0]["user"] == {"token": "the-token"}
-        assert (connection.user, connection.secrets) == ("acts", frozenset({"the-token"}))
-        assert "the-token" not in repr(connection)
-    assert not file.exists()
+def load_plan(addon: AddonContext) -> None:
+    addon.directory.save_plan(Plan("web", "d", "1", [make_item("a", request=ApplyRequest(SECRET))]))
+    addon.require_plan()
 
 
-def test_connection_removes_credentials_after_failure(run: FakeRun) -> None:
-    made = session(run, Credential("https://10.0.0.1"), AccessOptions())
-    with pytest.raises(ValueError, match="it failed"), made.connection() as connection:
-        raise ValueError("it failed")
-    assert not connection.kubeconfig.exists()
+def render_after_first_redaction(addon: AddonContext) -> None:
+    addon.redact("text")
+    addon.save_bundle(BUNDLE)
 
 
-@pytest.mark.parametrize(("seconds", "token"), [(-5, "new"), (30, "new"), (3600, "old"), (None, "old")])
-def test_connection_renews_expiring_credentials(
-    run: FakeRun, tmp_path: Path, seconds: float | None, token: str
-) -> None:
-    config = {
-        "current-context": "c",
-        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-        "clusters": [{"name": "c", "cluster": {"server": "https://10.0.0.1"}}],
-        "users": [{"name": "u", "user": {"token": "new"}}],
-    }
-    file = tmp_path / "kubeconfig"
-    file.write_text(json.dumps(config))
-    expires = None if seconds is None else time.time() + seconds
-    credential = Credential("https://10.0.0.1", token="Bearer old", expires=expires)
-    with session(run, credential, AccessOptions(kubeconfig=str(file))).connection() as connection:
-        assert json.loads(connection.kubeconfig.read_text())["users"][0]["user"] == {"token": token}
+SOURCES: dict[str, Step] = {
+    "stored bundle": lambda addon: addon.directory.save_bundle(BUNDLE),
+    "new bundle": render_after_first_redaction,
+    "plan": load_plan,
+    "read": lambda addon: addon.cluster.client.get(SECRET_PATH),
+    "read by caller": lambda addon: addon.connection.caller_client.get(SECRET_PATH),
+    "apply": lambda addon: addon.cluster.client.apply(SECRET_PATH, SECRET),
+    "patch": lambda addon: addon.cluster.client.patch(SECRET_PATH, SECRET, content_type="application/json"),
+}
 
 
-def test_rejected_credentials_are_renewed_once_per_run(run: FakeRun, tmp_path: Path) -> None:
-    """One renewal serves both identities, all threads and later steps."""
-    log = tmp_path / "logins"
-    program = tmp_path / "login"
-    credential = {"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {"token": "new"}}
-    program.write_text(f"#!/bin/sh\necho once more >> {log}\necho '{json.dumps(credential)}'\n")
-    program.chmod(0o700)
-    login = {"apiVersion": "client.authentication.k8s.io/v1", "command": str(program), "interactiveMode": "Never"}
-
-    def answer(exchange: Exchange) -> None:
-        accepted = exchange.headers["Authorization"] == "Bearer new"
-        exchange.reply(200 if accepted else 401, b"{}", "application/json")
-
-    with Loopback(answer) as server:
-        config = {
-            "current-context": "c",
-            "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
-            "clusters": [{"name": "c", "cluster": {"server": server.url}}],
-            "users": [{"name": "u", "user": {"exec": login}}],
-        }
-        file = tmp_path / "kubeconfig"
-        file.write_text(json.dumps(config))
-        run.info.options.impersonate = "acts"
-        made = session(run, Credential(server.url, token="Bearer old"), AccessOptions(kubeconfig=str(file)))
-        clients = [made.caller, made.acting] * 8
-        with ThreadPoolExecutor(8) as pool:
-            assert {answer.status for answer in pool.map(lambda client: client.get("/x"), clients)} == {200}
-        assert Session(str(run.directory.path)).caller.get("/x").status == 200
-    assert log.read_text() == "once more\n"
+def assert_redacted(output: object, count: int = 1) -> None:
+    assert PASSWORD not in str(output)
+    assert str(output).count("marker <secret ") == count
 
 
-def test_later_steps_retry_unreachable_server_for_less_time(run: FakeRun, monkeypatch: pytest.MonkeyPatch) -> None:
-    naps: list[float] = []
-    start = time.monotonic()
-    monkeypatch.setattr(Client, "_rest", lambda _self, seconds, *, stores: naps.append(seconds))
-    monkeypatch.setattr(time, "monotonic", lambda: start + sum(naps))
-    session(run, Credential("http://127.0.0.1:1"), AccessOptions())
-    waited = []
-    for _step in range(3):
-        before = sum(naps)
-        with pytest.raises(UnreachableError):
-            Session(str(run.directory.path)).caller.get("/x")
-        waited.append(sum(naps) - before)
-
-    assert waited[0] > 20 > 5 > max(waited[1:])
+@pytest.mark.parametrize("learn", SOURCES.values(), ids=SOURCES)
+def test_progress_is_redacted(run: FakeRun, learn: Step) -> None:
+    lines: list[str] = []
+    with run.run.open_addon("web", lines.append) as addon:
+        learn(addon)
+        addon.report_progress(TEXT)
+    assert_redacted(lines)
+    assert lines[0].startswith("web: ")
 
 
-@pytest.mark.case("B62")
-def test_reports_progress_only_for_slow_work(run: FakeRun) -> None:
-    told: list[tuple[int, int]] = []
-    assert run.session.each(str, range(3), lambda done, total: told.append((done, total))) == ["0", "1", "2"]
-    assert told == []
-    run.info.options.timeouts = Timeouts(progress=0.01)
-    heard = threading.Event()
+@pytest.mark.parametrize(
+    ("exception", "code", "count"),
+    [(PlanError(TEXT, hint=f"fix {TEXT}"), Code.PLAN_FAILED, 2), (KeyError(TEXT), Code.UNEXPECTED_ERROR, 0)],
+)
+def test_raised_and_saved_error_is_redacted(run: FakeRun, exception: Exception, code: Code, count: int) -> None:
+    def step() -> None:
+        with run.run.open_addon("web") as addon, addon.capture_failure():
+            SOURCES["read"](addon)
+            raise exception
 
-    def slow(number: int) -> int:
-        # The last item waits until progress was reported for the others.
-        assert number < 4 or heard.wait(30)
-        return number
-
-    def far(done: int, total: int) -> None:
-        told.append((done, total))
-        if done == 4:
-            heard.set()
-
-    assert run.session.each(slow, range(5), far) == [0, 1, 2, 3, 4]
-    assert told[-1] == (4, 5)
+    with pytest.raises(AddonError) as caught:
+        step()
+    assert caught.value.code is code
+    assert_redacted(caught.value, count)
+    assert_redacted(run.directory.load_result("web"), count)
 
 
-@pytest.mark.parametrize("told", [True, False])
-def test_first_failure_cancels_remaining_work(run: FakeRun, told: bool) -> None:
-    run.info.options.workers = 1
-    seen: list[int] = []
-
-    def broken(number: int) -> None:
-        seen.append(number)
-        time.sleep(0.05)
-        raise ValueError(number)
-
-    with pytest.raises(ValueError, match="0"):
-        run.session.each(broken, range(50), (lambda _done, _total: None) if told else None)
-    assert len(seen) < 50
+def test_saved_result_is_redacted_except_for_identifiers(run: FakeRun) -> None:
+    with run.run.open_addon("web") as addon, addon.edit_result() as result:
+        SOURCES["read"](addon)
+        result.message, result.pod_logs, result.digest = TEXT, [TEXT], PASSWORD
+        result.blocked = [ObjectReason(make_key("a"), Reason(Code.REJECTED, error=TEXT))]
+    saved = run.directory.load_result("web")
+    assert saved.digest == PASSWORD
+    assert_redacted(replace(saved, digest=""), 3)
 
 
-def test_failed_list_is_not_repeated_in_same_run(run: FakeRun) -> None:
-    """There is no server, so a second request would fail."""
-    reasons = {"apps/Deployment": "no right to list it", "/Secret": "no right to list it"}
-    run.directory.write_json("snapshot.json", Snapshot(complete={("", "ConfigMap")}, incomplete=reasons).to_json())
-    found = run.session.snapshot({("apps", "Deployment"), ("", "Secret"), ("", "ConfigMap")})
-    assert found.incomplete == reasons
-    assert found.unlisted() == dict.fromkeys([("apps", "Deployment"), ("", "Secret")], "no right to list it")
+def test_status_is_redacted_except_for_identifiers(run: FakeRun, status_writes: list[dict[str, Any]]) -> None:
+    with run.run.open_addon("web") as addon:
+        SOURCES["read"](addon)
+        messages = [{"message": TEXT}]
+        fields: dict[str, Any] = dict.fromkeys(("conditions", "history", "hook_runs"), messages)
+        addon.update_status(replace(addon.resource.status, message=TEXT, applied_hash=PASSWORD, **fields))
+    (status,) = status_writes
+    assert status.pop("appliedHash") == PASSWORD
+    assert_redacted(status, 4)

@@ -8,13 +8,18 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError, CacheError
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sources.git import source_checkout, tools_of
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sync.prepare import render
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import Resource
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import (
+    CacheError,
+    RepositoryError,
+    RevisionError,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.pipeline import build_render_tools
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sources.git import resolve_source_checkout
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sync.prepare import render_addon
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import ApiResource
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout
 from tests.component.gitops import Repository
-from tests.support.fake_run import FakeRun, config
+from tests.support.fake_run import FakeRun, make_config_map
 
 
 @pytest.fixture
@@ -22,46 +27,45 @@ def other(tmp_path: Path) -> Repository:
     return Repository(tmp_path / "other")
 
 
-def checkout(run: FakeRun, repository: Repository, **source: Any) -> Checkout:
+def resolve(run: FakeRun, repository: Repository, **source: Any) -> Checkout:
     run.info.repository, run.info.commit = str(repository.path), repository.git("rev-parse", "HEAD")
     (run.directory.path.parent / "cache").mkdir(mode=0o700, exist_ok=True)
     run.add("app", git={"path": "x", **source})
-    session = run.session
-    gitops = Checkout.open(session.info.repository, session.info.commit)
-    definition = session.directory.definition("app").definition
-    return source_checkout(session, definition, gitops, tools_of(session, [], print))
+    addon = run.addon("app")
+    gitops = Checkout.open(run.info.repository, run.info.commit)
+    return resolve_source_checkout(run.directory, run.info, addon.definition, gitops, build_render_tools(addon, []))
 
 
 def test_source_defaults_to_commit_of_run(run: FakeRun, repository: Repository) -> None:
     commit = repository.commit({"x/a.yaml": "a: 1"})
-    assert checkout(run, repository).commit == commit
+    assert resolve(run, repository).commit == commit
 
 
 def test_source_may_use_another_revision_of_gitops_repository(run: FakeRun, repository: Repository) -> None:
     commit = repository.commit({"x/a.yaml": "a: 1"})
     repository.git("tag", "v1")
     repository.commit({"x/a.yaml": "a: 2"})
-    assert checkout(run, repository, revision="v1").commit == commit
-    with pytest.raises(AddonError, match=r"^git\.revision: .*: has no revision v2"):
-        checkout(run, repository, revision="v2")
+    assert resolve(run, repository, revision="v1").commit == commit
+    with pytest.raises(RevisionError, match=r'^git\.revision: .*"v2"'):
+        resolve(run, repository, revision="v2")
 
 
 def test_remote_branch_is_resolved_once_per_run(run: FakeRun, repository: Repository, other: Repository) -> None:
     repository.commit({"a": "1"})
     first = other.commit({"x/a.yaml": "a: 1"})
     url = f"file://{other.path}"
-    assert checkout(run, repository, repo=url, revision="main").commit == first
+    assert resolve(run, repository, repo=url, revision="main").commit == first
     second = other.commit({"x/a.yaml": "a: 2"})
-    assert checkout(run, repository, repo=url, revision="main").commit == first
-    assert checkout(run, repository, repo=url).commit == second
+    assert resolve(run, repository, repo=url, revision="main").commit == first
+    assert resolve(run, repository, repo=url).commit == second
 
 
 def test_failed_fetch_is_not_repeated_in_same_run(run: FakeRun, repository: Repository, other: Repository) -> None:
     repository.commit({"a": "1"})
     url = f"file://{other.path}"
     for _ in range(2):
-        with pytest.raises(AddonError, match=r"^git\.repo: file://.*: has no commit at its HEAD"):
-            checkout(run, repository, repo=url)
+        with pytest.raises(RepositoryError, match=r"^git\.repo: file://.*: HEAD"):
+            resolve(run, repository, repo=url)
         # The commit arrives too late for this run.
         other.commit({"x/a.yaml": "a: 1"})
 
@@ -79,41 +83,41 @@ def test_cached_fetch_error_names_field_of_each_definition(
         ({"repo": run.info.remote, "revision": "v9"}, "git.revision"),
         ({"revision": "v9"}, "git.revision"),
     ):
-        with pytest.raises(AddonError, match=rf"^{field}: file://.*: has no revision v9"):
-            checkout(run, repository, **source)
+        with pytest.raises(RevisionError, match=rf'^{field}: file://.*"v9"'):
+            resolve(run, repository, **source)
     other.path.rename(other.path.with_name("moved"))
     for source, start in (
         ({"repo": run.info.remote, "revision": "v8"}, "git.repo: file://"),
         ({"revision": "v8"}, "file://"),
         ({"repo": run.info.remote, "revision": "v8"}, "git.repo: file://"),
     ):
-        with pytest.raises(AddonError, match=rf"^{start}.*: there is no git repository"):
-            checkout(run, repository, **source)
+        with pytest.raises(RepositoryError, match=rf"^{start}.*: repository not found"):
+            resolve(run, repository, **source)
 
 
 def test_cache_permissions_are_checked_in_every_step(run: FakeRun) -> None:
     """Another user could replace the directory between two steps."""
-    cache = Path(run.info.options.cache)
+    cache = Path(run.info.options.cache_directory)
     cache.mkdir(mode=0o700)
-    assert tools_of(run.session, [], print).cache.path == cache
+    assert build_render_tools(run.addon("app"), []).cache.path == cache
     cache.chmod(0o777)
-    with pytest.raises(CacheError, match="is open to other users"):
-        tools_of(run.session, [], print)
+    with pytest.raises(CacheError, match="other users"):
+        build_render_tools(run.addon("app"), [])
 
 
 def test_renders_from_cached_clone_located_inside_checkout(
     run: FakeRun, repository: Repository, other: Repository
 ) -> None:
     other.commit({"a": "1"})
-    run.info.commit = repository.commit({"app/a.json": json.dumps(config("a"))})
+    run.info.commit = repository.commit({"app/a.json": json.dumps(make_config_map("a"))})
     clone = other.path / "cache/clone"
     repository.git("clone", "--quiet", "--bare", str(repository.path), str(clone))
     run.info.repository, run.info.remote = str(clone), f"file://{repository.path}"
     run.add("app", objects=None)
-    run.serves(Resource("", "v1", "ConfigMap", "configmaps", True, ("get",), ()))
-    assert [item.key.name for item in render(run.session, "app", print).objects] == ["a"]
+    run.set_discovery(ApiResource("", "v1", "ConfigMap", "configmaps", True, ("get",), ()))
+    assert [item.key.name for item in render_addon(run.addon("app")).objects] == ["a"]
     # Without a remote, the bare repository could have been committed by an attacker.
     run.info.remote = ""
     run.add("web", objects=None, git={"path": "app"})
-    with pytest.raises(AddonError, match="is a bare repository inside of the checkout"):
-        render(run.session, "web", print)
+    with pytest.raises(RepositoryError, match="bare repository"):
+        render_addon(run.addon("web"))

@@ -1,117 +1,151 @@
-"""Tests for detecting add-ons whose definition was removed from git."""
+"""Tests for reading add-on definition files from a git repository."""
 
 from __future__ import annotations
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.resource import Record
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import RepositoryError
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import InvalidDefinition
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sync.loader import (
-    refuse_other_folder,
-    removed_addons,
+    DefinitionFiles,
+    load_definition_files,
 )
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout
 from tests.component.gitops import Repository
 
-HERE = "the commit of the repository"
+
+def make_yaml(name: str, **fields: str) -> str:
+    lines = {"name": name, "namespace": "web", "git": "{path: x}", **fields}
+    return "".join(f"{key}: {value}\n" for key, value in lines.items())
 
 
-def record(name: str, source: str | None = None, *, from_git: bool = True) -> Record:
-    labels = {"rendimiento.ai/gitops": "true"} if from_git else {}
-    annotations = {"rendimiento.ai/source": f"addons/{name}.yaml@{HERE}" if source is None else source}
-    return Record(name, "u", "1", 1, labels, annotations)
-
-
-def judged(
-    repository: Repository,
-    records: list[Record],
-    *,
-    defined: tuple[str, ...] = (),
-    invalid: tuple[tuple[str, str], ...] = (),
-    only: tuple[str, ...] = (),
-) -> tuple[list[str], list[str]]:
-    """Return the removed add-ons and the warnings. Each ``defined`` add-on also gets an Addon resource."""
-    commit = repository.commit({"x": "y"})
-    known = {one.name: one for one in [*(record(name) for name in defined), *records]}
-    for one in known.values():
-        source = one.annotations["rendimiento.ai/source"]
-        one.annotations["rendimiento.ai/source"] = source.replace(HERE, commit)
-    files = [InvalidDefinition(file, name, "broken") for file, name in invalid]
-    checkout = Checkout.open(str(repository.path))
-    protected = {*defined, *(name for _, name in invalid if name)}
-    return removed_addons(checkout, "addons/", known, protected, files, only, checkout.has_commit)
+def load(repository: Repository, files: dict[str, str | bytes], path: str = "addons") -> DefinitionFiles:
+    repository.commit({f"addons/{name}": content for name, content in files.items()})
+    return load_definition_files(Checkout.open(str(repository.path)), path)
 
 
 @pytest.mark.parametrize(
-    ("records", "invalid", "removed", "left_alone"),
+    ("files", "valid", "invalid"),
     [
-        ([record("b")], (), ["b"], []),
-        # A moved or invalid definition is not a removal.
-        ([record("a", f"addons/other.yaml@{HERE}")], (), [], []),
-        ([record("b")], (("addons/b.yaml", "b"),), [], []),
-        ([record("b")], (("addons/b.yaml", ""),), [], []),
-        # Addon resources created by hand, from another directory or from another repository are ignored.
-        ([record("b", from_git=False)], (), [], []),
-        ([record("b", f"dev/b.yaml@{HERE}"), record("c", f"dev/c.yaml@{HERE}")], (), [],
-         ["left alone, since they come from the folder dev, not from addons/: b, c"]),
-        ([record("b", "")], (), [], ["left alone, since they come from the folder ., not from addons/: b"]),
-        ([record("b", f"addons/b.yaml@{'1' * 40}")], (), [],
-         ["add-on b was recorded at commit 111111111111, which this repository does not have: left alone"]),
-        # An unreadable file could be the renamed definition of any add-on, so none is removed.
-        ([record("b"), record("c")], (("addons/renamed.yaml", ""),), [],
-         ["add-on b may be the one that addons/renamed.yaml is about", "add-on c may be the one"]),
+        ({"a.yaml": make_yaml("a"), "b.yml": make_yaml("b"), "c.txt": "x", "sub/d.yaml": make_yaml("d")},
+         ["a", "b"], {}),
+        ({"a.yaml": make_yaml("a"), "b.yaml": make_yaml("b", bad="1")}, ["a"],
+         {"addons/b.yaml": ("b", "addons/b.yaml: bad: unknown field")}),
+        ({"a.yaml": make_yaml("a"), "b.yaml": make_yaml("a")}, [],
+         {"addons/a.yaml": ("a", "addons/a.yaml, addons/b.yaml: duplicate add-on name \"a\"")}),
+        # The invalid file may be the intended one, so neither is used.
+        ({"a.yaml": make_yaml("a"), "b.yaml": make_yaml("a", bad="1")}, [],
+         {"addons/a.yaml": ("a", "addons/a.yaml, addons/b.yaml: duplicate add-on name \"a\""),
+          "addons/b.yaml": ("a", "addons/b.yaml: bad: unknown field")}),
+        ({"a.yaml": "{"}, [], {"addons/a.yaml": ("", "addons/a.yaml:2: ")}),
+        ({"a.yaml": b"name: a\ntitle: \xff\n"}, [],
+         {"addons/a.yaml": ("a", "addons/a.yaml: invalid UTF-8")}),
+        ({"a.yaml": make_yaml("a", title="\ufffd")}, ["a"], {}),
+        ({"a.yaml": ""}, [], {"addons/a.yaml": ("", "addons/a.yaml: ")}),
     ],
 )  # fmt: skip
-def test_removes_only_addons_whose_definition_is_provably_gone(
-    repository: Repository,
-    records: list[Record],
-    invalid: tuple[tuple[str, str], ...],
-    removed: list[str],
-    left_alone: list[str],
+def test_separates_valid_and_invalid_definition_files(
+    repository: Repository, files: dict[str, str | bytes], valid: list[str], invalid: dict[str, tuple[str, str]]
 ) -> None:
-    names, warnings = judged(repository, records, defined=("a",), invalid=invalid)
-    assert names == removed
-    assert [warning[: len(start)] for warning, start in zip(warnings, left_alone, strict=True)] == left_alone
+    loaded = load(repository, files)
+    assert sorted(loaded.valid) == valid
+    errors = {entry.file: (entry.name, entry.message) for entry in loaded.invalid}
+    assert errors.keys() == invalid.keys()
+    for file, (name, prefix) in invalid.items():
+        assert errors[file][0] == name
+        assert errors[file][1].startswith(prefix)
+
+
+@pytest.mark.case("B54")
+def test_reads_only_visible_top_level_yaml_files(repository: Repository) -> None:
+    loaded = load(
+        repository,
+        {
+            "a.yaml": make_yaml("a"),
+            "b.yml": make_yaml("b"),
+            "C.YAML": make_yaml("c"),
+            ".hidden.yaml": make_yaml("hidden"),
+            "d.yaml~": make_yaml("d"),
+            "e.json": '{"name": "e"}',
+            "README.md": "# Add-ons",
+            "sub/f.yaml": make_yaml("f"),
+            ".gitkeep": "",
+        },
+    )
+    assert (sorted(loaded.valid), loaded.invalid) == (["a", "b", "c"], [])
+    assert loaded.ignored == [".hidden.yaml", "README.md", "d.yaml~", "e.json", "sub/"]
+
+
+@pytest.mark.case("B54")
+def test_duplicate_addon_name_error_names_both_files(repository: Repository) -> None:
+    loaded = load(repository, {"a.yaml": make_yaml("a"), "a.yml": make_yaml("a"), "b.yml": make_yaml("b")})
+    assert sorted(loaded.valid) == ["b"]
+    assert [(entry.name, entry.message) for entry in loaded.invalid] == [
+        ("a", 'addons/a.yaml, addons/a.yml: duplicate add-on name "a"')
+    ]
+
+
+@pytest.mark.case("B56")
+def test_definitions_do_not_support_variables(repository: Repository) -> None:
+    loaded = load(
+        repository,
+        {"a.yaml": make_yaml("a", variables="{CLUSTER: c1}"), "b.yaml": make_yaml("b", title="'${CLUSTER}'")},
+    )
+    assert [entry.message for entry in loaded.invalid] == [
+        "addons/a.yaml: variables: unknown field. Did you mean values?"
+    ]
+    assert loaded.valid["b"].definition.title == "${CLUSTER}"
+
+
+def test_rejects_symlinked_definition_file(repository: Repository) -> None:
+    repository.write({"real.yaml": make_yaml("a")})
+    (repository.path / "addons").mkdir()
+    (repository.path / "addons/a.yaml").symlink_to("../real.yaml")
+    loaded = load(repository, {})
+    assert [(entry.file, entry.name, entry.message) for entry in loaded.invalid] == [
+        ("addons/a.yaml", "", "addons/a.yaml: symbolic links are not supported. Use a regular file.")
+    ]
 
 
 @pytest.mark.parametrize(
-    ("defined", "gone", "refused"),
-    [((), 1, False), (("x",), 1, False), (("x", "y"), 2, False), (("x",), 2, True), ((), 2, True)],
-)
-def test_rejects_removal_of_most_addons_at_once(
-    repository: Repository, defined: tuple[str, ...], gone: int, refused: bool
-) -> None:
-    records = [record(f"gone-{number}") for number in range(gone)]
-    if refused:
-        with pytest.raises(RepositoryError, match=f"{gone} of the {gone + len(defined)} add-ons recorded from it"):
-            judged(repository, records, defined=defined)
-    else:
-        assert len(judged(repository, records, defined=defined)[0]) == gone
-
-
-def test_explicitly_named_addons_bypass_removal_checks(repository: Repository) -> None:
-    records = [record("b"), record("c", f"addons/c.yaml@{'1' * 40}")]
-    assert judged(repository, records, only=("b", "c")) == (["b", "c"], [])
-
-
-@pytest.mark.parametrize(
-    ("source", "refused"),
+    ("path", "message"),
     [
-        ("dev/b.yaml@1", True),
-        # The directory was moved, or the Addon resource did not come from git.
-        ("old/b.yaml@1", False),
-        ("addons/b.yaml@1", False),
-        ("", False),
+        ("nowhere", "No add-on was removed"),
+        ("addons/a.yaml", "directory"),
+        ("../other", "inside addon_repo"),
+        ("/etc", "inside addon_repo"),
+        ("addons/../../etc", "inside addon_repo"),
     ],
 )
-def test_rejects_addon_path_when_recorded_definition_exists_elsewhere(
-    repository: Repository, source: str, refused: bool
+def test_rejects_invalid_addon_path(repository: Repository, path: str, message: str) -> None:
+    with pytest.raises(RepositoryError) as caught:
+        load(repository, {"a.yaml": make_yaml("a")}, path)
+    assert message in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("depends_on", "rejected"),
+    [
+        ({"a": "[b]", "b": "[]"}, {}),
+        ({"a": "[missing]", "b": "[a]"}, {"a": "addons/a.yaml: dependsOn: no definition file for missing"}),
+        ({"a": "[x, z]"}, {"a": "addons/a.yaml: dependsOn: no definition file for x, z"}),
+    ],
+)
+def test_rejects_dependency_on_undefined_addon(
+    repository: Repository, depends_on: dict[str, str], rejected: dict[str, str]
 ) -> None:
-    repository.commit({"dev/b.yaml": "", "addons/b.yaml": ""})
-    checkout, known = Checkout.open(str(repository.path)), {"b": record("b", source), "c": record("c", "dev/b.yaml@1")}
-    if refused:
-        with pytest.raises(RepositoryError, match="has from other files: dev/b"):
-            refuse_other_folder(checkout, "addons", known, {"a", "b"})
-    else:
-        refuse_other_folder(checkout, "addons", known, {"a", "b"})
+    loaded = load(repository, {f"{name}.yaml": make_yaml(name, dependsOn=names) for name, names in depends_on.items()})
+    loaded.resolve_dependencies()
+    assert {entry.name: entry.message for entry in loaded.invalid} == rejected
+    assert loaded.valid.keys() == depends_on.keys() - rejected.keys()
+
+
+def test_dependency_on_invalid_definition_is_not_second_error(repository: Repository) -> None:
+    loaded = load(repository, {"a.yaml": make_yaml("a", dependsOn="[b]"), "b.yaml": make_yaml("b", bad="1")})
+    assert loaded.resolve_dependencies() == ["a"]
+
+
+def test_sorts_by_dependencies_and_rejects_cycles(repository: Repository) -> None:
+    depends_on = {"a": "[b]", "b": "[]", "c": "[d]", "d": "[c]"}
+    loaded = load(repository, {f"{name}.yaml": make_yaml(name, dependsOn=names) for name, names in depends_on.items()})
+    assert loaded.resolve_dependencies() == ["b", "a"]
+    assert {entry.name for entry in loaded.invalid} == {"c", "d"}

@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -24,16 +25,16 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors i
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.timeouts import Timeouts
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api import client as client_module
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import Credential
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import discover
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client, retry_on_conflict
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.connections import WriteGuard
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import fetch_discovery
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.errors import ApiError
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.transport import WritePermit
-from tests.support.loopback import Exchange, Loopback
+from tests.support.loopback import Exchange, LoopbackServer
 
 
 @dataclass
-class Answer:
-    """A scripted response. The status ``RESET`` resets the connection instead."""
+class Reply:
+    """A scripted response. The status `RESET` resets the connection instead."""
 
     status: int = 200
     body: Any = field(default_factory=dict)
@@ -51,30 +52,30 @@ class Request:
     body: bytes
 
 
-class Server(Loopback):
+class Server(LoopbackServer):
     """Record requests and send the scripted responses, repeating the last one."""
 
     def __init__(self) -> None:
-        self.answers: list[Answer | Callable[[Request], Answer]] = [Answer()]
+        self.replies: list[Reply | Callable[[Request], Reply]] = [Reply()]
         self.requests: list[Request] = []
         self._lock = threading.Lock()
-        super().__init__(self._answer)
+        super().__init__(self._respond)
 
-    def _answer(self, exchange: Exchange) -> None:
-        request = Request(exchange.command, exchange.path, dict(exchange.headers), exchange.content())
+    def _respond(self, exchange: Exchange) -> None:
+        request = Request(exchange.command, exchange.path, dict(exchange.headers), exchange.read_body())
         with self._lock:
             self.requests.append(request)
-            answer = self.answers[0] if len(self.answers) == 1 else self.answers.pop(0)
-        if callable(answer):
-            answer = answer(request)
-        if answer.status == RESET:
+            reply = self.replies[0] if len(self.replies) == 1 else self.replies.pop(0)
+        if callable(reply):
+            reply = reply(request)
+        if reply.status == RESET:
             exchange.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             exchange.connection.close()
             exchange.close_connection = True
-        elif isinstance(answer.body, str):
-            exchange.reply(answer.status, answer.body.encode(), headers=answer.headers)
+        elif isinstance(reply.body, str):
+            exchange.reply(reply.status, reply.body.encode(), headers=reply.headers)
         else:
-            exchange.reply(answer.status, json.dumps(answer.body).encode(), "application/json", answer.headers)
+            exchange.reply(reply.status, json.dumps(reply.body).encode(), "application/json", reply.headers)
 
     @property
     def methods(self) -> list[str]:
@@ -88,11 +89,11 @@ def server() -> Iterator[Server]:
 
 
 @pytest.fixture(autouse=True)
-def naps(monkeypatch: pytest.MonkeyPatch) -> list[float]:
+def delays(monkeypatch: pytest.MonkeyPatch) -> list[float]:
     """Record the delays between retries instead of sleeping."""
-    naps: list[float] = []
-    monkeypatch.setattr(Client, "_rest", lambda _self, seconds, *, stores: naps.append(seconds))
-    return naps
+    delays: list[float] = []
+    monkeypatch.setattr(Client, "_sleep", lambda _self, seconds, *, is_write: delays.append(seconds))
+    return delays
 
 
 @pytest.fixture
@@ -100,15 +101,15 @@ def client(server: Server) -> Client:
     return Client(Credential(server.url, token="Bearer t", source="the test"))
 
 
-def refused(status: int, message: str = "no", **headers: str) -> Answer:
+def error_reply(status: int, message: str = "no", **headers: str) -> Reply:
     body = {"kind": "Status", "message": message, "code": status}
-    return Answer(status, body, {name.replace("_", "-"): value for name, value in headers.items()})
+    return Reply(status, body, {name.replace("_", "-"): value for name, value in headers.items()})
 
 
-OK = Answer(body={"fine": True})
-DOWN = refused(503)
-BUSY = refused(429, Retry_After="1")
-NO_WEBHOOK = refused(500, 'failed calling webhook "w"')
+OK = Reply(body={"fine": True})
+DOWN = error_reply(503)
+BUSY = error_reply(429, Retry_After="1")
+NO_WEBHOOK = error_reply(500, 'failed calling webhook "w"')
 
 
 def test_apply_request_has_expected_query_headers_and_body(server: Server, client: Client) -> None:
@@ -135,90 +136,93 @@ def test_impersonation_sends_only_user_header(server: Server) -> None:
 
 
 def test_reports_denied_impersonation(server: Server) -> None:
-    server.answers = [
-        refused(403, 'pods is forbidden: User "runner" cannot impersonate resource "serviceaccounts" in API group ""')
+    server.replies = [
+        error_reply(
+            403, 'pods is forbidden: User "runner" cannot impersonate resource "serviceaccounts" in API group ""'
+        )
     ]
 
-    with pytest.raises(ClusterError, match='user "runner" may not act as system:serviceaccount:a:b') as caught:
+    with pytest.raises(ClusterError, match='user "runner" cannot impersonate system:serviceaccount:a:b') as caught:
         Client(Credential(server.url), impersonate="system:serviceaccount:a:b").get("/api")
     assert not isinstance(caught.value, ApiError)
 
 
 def test_collects_warning_headers(server: Server, client: Client) -> None:
-    server.answers = [Answer(headers={"Warning": '299 - "unknown field \\"a\\""'})]
+    server.replies = [Reply(headers={"Warning": '299 - "unknown field \\"a\\""'})]
 
     assert client.get("/api").warnings == ['unknown field "a"']
 
 
 def test_plain_text_response_is_not_parsed(server: Server, client: Client) -> None:
-    server.answers = [Answer(body='{"a": 1}')]
+    server.replies = [Reply(body='{"a": 1}')]
 
     assert client.get("/log").body == '{"a": 1}'
 
 
-CUT_OFF = Answer(body='{"fine": tr', headers={"Content-Type": "application/json"})
-CRASHED = refused(500, "Internal error occurred: an error on the server")
+TRUNCATED = Reply(body='{"fine": tr', headers={"Content-Type": "application/json"})
+INTERNAL_ERROR = error_reply(500, "Internal error occurred: an error on the server")
 
 
 @pytest.mark.parametrize(
-    "failure", [DOWN, BUSY, NO_WEBHOOK, CRASHED, refused(500, "etcdserver: leader changed"), Answer(RESET), CUT_OFF]
+    "failure",
+    [DOWN, BUSY, NO_WEBHOOK, INTERNAL_ERROR, error_reply(500, "etcdserver: leader changed"), Reply(RESET), TRUNCATED],
 )
 @pytest.mark.parametrize("method", ["GET", "PATCH", "PUT", "DELETE"])
-def test_retries_transient_failures(server: Server, client: Client, failure: Answer, method: str) -> None:
-    server.answers = [failure, failure, OK]
+def test_retries_transient_failures(server: Server, client: Client, failure: Reply, method: str) -> None:
+    server.replies = [failure, failure, OK]
 
     assert client.request(method, "/x").body == {"fine": True}
     assert len(server.requests) == 3
 
 
 @pytest.mark.parametrize(
-    ("failure", "tries"),
+    ("failure", "attempts"),
     [
         (DOWN, 1),
-        (Answer(RESET), 1),
-        (CUT_OFF, 1),
-        (CRASHED, 1),
+        (Reply(RESET), 1),
+        (TRUNCATED, 1),
+        (INTERNAL_ERROR, 1),
         (BUSY, 2),
         (NO_WEBHOOK, 2),
-        (refused(503, Retry_After="1"), 2),
+        (error_reply(503, Retry_After="1"), 2),
     ],
 )
 def test_create_is_retried_only_if_it_had_no_effect(
-    server: Server, client: Client, failure: Answer, tries: int
+    server: Server, client: Client, failure: Reply, attempts: int
 ) -> None:
-    server.answers = [failure, OK]
+    server.replies = [failure, OK]
 
-    if tries == 1:
+    if attempts == 1:
         with pytest.raises(ClusterError):
             client.post("/x", {})
     else:
         client.post("/x", {})
-    assert len(server.requests) == tries
+    assert len(server.requests) == attempts
 
 
 def test_reports_create_with_unknown_outcome(server: Server, client: Client) -> None:
-    server.answers = [Answer(RESET)]
+    server.replies = [Reply(RESET)]
 
-    with pytest.raises(UnreachableError, match="POST was under way, so it may or may not have been done"):
+    with pytest.raises(UnreachableError, match="the outcome of the POST request is unknown"):
         client.post("/x", {})
 
 
 def test_access_review_post_is_retried(server: Server, client: Client) -> None:
-    server.answers = [Answer(RESET), DOWN, OK]
+    server.replies = [Reply(RESET), DOWN, OK]
 
     assert client.post("/apis/authorization.k8s.io/v1/selfsubjectrulesreviews", {}).status == 200
 
 
 THING = {"metadata": {"name": "a"}, "by": "us"}
-OTHERS = Answer(body={"metadata": {"name": "a"}, "by": "others"})
-OURS = Answer(body=THING)
-MISSING = Answer(404, {"kind": "Status", "code": 404, "details": {"name": "a"}})
-EXISTS = Answer(409, {"kind": "Status", "code": 409, "reason": "AlreadyExists", "details": {"name": "a"}})
+OTHERS = Reply(body={"metadata": {"name": "a"}, "by": "others"})
+OURS = Reply(body=THING)
+MISSING = Reply(404, {"kind": "Status", "code": 404, "details": {"name": "a"}})
+EXISTS = Reply(409, {"kind": "Status", "code": 409, "reason": "AlreadyExists", "details": {"name": "a"}})
 
 
-@pytest.mark.parametrize("failure", [DOWN, Answer(RESET), CUT_OFF, CRASHED])
+@pytest.mark.parametrize("failure", [DOWN, Reply(RESET), TRUNCATED, INTERNAL_ERROR])
 @pytest.mark.parametrize(
-    ("answers", "asked"),
+    ("replies", "methods"),
     [
         ([OURS], "POST GET"),
         ([MISSING, OURS], "POST GET POST"),
@@ -228,29 +232,29 @@ EXISTS = Answer(409, {"kind": "Status", "code": 409, "reason": "AlreadyExists", 
     ],
 )
 def test_create_with_unknown_outcome_checks_for_object(
-    server: Server, client: Client, failure: Answer, answers: list[Answer], asked: str
+    server: Server, client: Client, failure: Reply, replies: list[Reply], methods: str
 ) -> None:
-    server.answers = [failure, *answers, OK]
+    server.replies = [failure, *replies, OK]
 
-    assert client.create("/x", THING, lambda found: found["by"] == "us") == THING
-    assert " ".join(server.methods) == asked
+    assert client.create("/x", THING, lambda live: live["by"] == "us") == THING
+    assert " ".join(server.methods) == methods
 
 
-@pytest.mark.parametrize("answers", [[EXISTS], [Answer(RESET), OTHERS, EXISTS, OTHERS]])
-def test_create_fails_if_other_client_created_object(server: Server, client: Client, answers: list[Answer]) -> None:
-    server.answers = [*answers, OK]
+@pytest.mark.parametrize("replies", [[EXISTS], [Reply(RESET), OTHERS, EXISTS, OTHERS]])
+def test_create_fails_if_other_client_created_object(server: Server, client: Client, replies: list[Reply]) -> None:
+    server.replies = [*replies, OK]
 
     with pytest.raises(ApiError) as caught:
-        client.create("/x", THING, lambda found: found["by"] == "us")
-    assert caught.value.already_exists
-    assert len(server.requests) == len(answers)
+        client.create("/x", THING, lambda live: live["by"] == "us")
+    assert caught.value.is_already_exists
+    assert len(server.requests) == len(replies)
 
 
-@pytest.mark.parametrize(("failure", "tries"), [(Answer(RESET), 2), (DOWN, 2), (BUSY, 2), (OK, 1)])
-def test_not_found_after_unanswered_delete_counts_as_success(
-    server: Server, client: Client, failure: Answer, tries: int
+@pytest.mark.parametrize(("failure", "attempts"), [(Reply(RESET), 2), (DOWN, 2), (BUSY, 2), (OK, 1)])
+def test_not_found_after_lost_delete_response_counts_as_success(
+    server: Server, client: Client, failure: Reply, attempts: int
 ) -> None:
-    server.answers = [failure, MISSING]
+    server.replies = [failure, MISSING]
 
     if failure is BUSY:
         # The first request had no effect, so another client deleted the object.
@@ -258,20 +262,21 @@ def test_not_found_after_unanswered_delete_counts_as_success(
             client.delete("/x/a")
     else:
         client.delete("/x/a")
-    assert len(server.requests) == tries
+    assert len(server.requests) == attempts
 
 
 def test_dry_run_create_is_retried(server: Server, client: Client) -> None:
-    server.answers = [Answer(RESET), OK]
+    server.replies = [Reply(RESET), OK]
 
     assert client.post("/x", {}, query={"dryRun": "All"}).status == 200
 
 
 @pytest.mark.parametrize(
-    "failure", [refused(500, "failed to create typed patch object (a)"), refused(422), refused(404), refused(409)]
+    "failure",
+    [error_reply(500, "failed to create typed patch object (a)"), error_reply(422), error_reply(404), error_reply(409)],
 )
-def test_rejected_request_is_not_retried(server: Server, client: Client, failure: Answer) -> None:
-    server.answers = [failure, OK]
+def test_rejected_request_is_not_retried(server: Server, client: Client, failure: Reply) -> None:
+    server.replies = [failure, OK]
 
     with pytest.raises(ApiError):
         client.request("PATCH", "/x")
@@ -281,209 +286,211 @@ def test_rejected_request_is_not_retried(server: Server, client: Client, failure
 @pytest.mark.parametrize("status", [200, 403, 404, 409, 422, 500])
 def test_truncated_response_counts_as_no_response(server: Server, client: Client, status: int) -> None:
     """A truncated 404 could be misread as "kind not served", which would make the object count as deleted."""
-    cut_off = Answer(status, '{"kind": "Status", "details": {"na', {"Content-Type": "application/json"})
-    server.answers = [cut_off, cut_off, OK]
+    truncated = Reply(status, '{"kind": "Status", "details": {"na', {"Content-Type": "application/json"})
+    server.replies = [truncated, truncated, OK]
 
     assert client.get("/x").body == {"fine": True}
 
-    server.answers = [cut_off]
-    with pytest.raises(UnreachableError, match="its answer is cut off"):
+    server.replies = [truncated]
+    with pytest.raises(UnreachableError, match="the response is truncated"):
         Client(Credential(server.url), retry_window=0).get("/x")
 
 
-def test_honors_retry_after_header(server: Server, client: Client, naps: list[float]) -> None:
-    server.answers = [refused(429, Retry_After="7"), OK]
+def test_honors_retry_after_header(server: Server, client: Client, delays: list[float]) -> None:
+    server.replies = [error_reply(429, Retry_After="7"), OK]
 
     client.get("/x")
 
-    assert 6.3 <= naps[0] <= 9.1
+    assert 6.3 <= delays[0] <= 9.1
 
 
 @pytest.mark.parametrize(
-    "failure", [NO_WEBHOOK, Answer(503, "service unavailable\n"), refused(429, "storage is (re)initializing")]
+    "failure", [NO_WEBHOOK, Reply(503, "service unavailable\n"), error_reply(429, "storage is (re)initializing")]
 )
-def test_persistent_server_failures_get_few_retries(server: Server, client: Client, failure: Answer) -> None:
-    server.answers = [failure]
+def test_persistent_server_failures_get_few_retries(server: Server, client: Client, failure: Reply) -> None:
+    server.replies = [failure]
 
     with pytest.raises(ApiError):
         client.get("/x")
-    assert len(server.requests) == client_module.FEW_TRIES
+    assert len(server.requests) == client_module.MAX_UNAVAILABLE_ATTEMPTS
 
 
-@pytest.mark.parametrize("failure", [BUSY, DOWN, Answer(RESET)])
+@pytest.mark.parametrize("failure", [BUSY, DOWN, Reply(RESET)])
 def test_retries_stop_at_end_of_retry_window(
-    server: Server, client: Client, failure: Answer, naps: list[float], monkeypatch: pytest.MonkeyPatch
+    server: Server, client: Client, failure: Reply, delays: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     start = time.monotonic()
-    monkeypatch.setattr(time, "monotonic", lambda: start + sum(naps))
-    server.answers = [OK, failure]
+    monkeypatch.setattr(time, "monotonic", lambda: start + sum(delays))
+    server.replies = [OK, failure]
     client.get("/x")
 
     with pytest.raises(ClusterError):
         client.get("/x")
 
-    assert 20 < sum(naps) <= Timeouts().retry_window
+    assert 20 < sum(delays) <= Timeouts().retry_window
 
 
 def test_unreachable_server_fails_fast_until_it_responds_again(
-    server: Server, naps: list[float], monkeypatch: pytest.MonkeyPatch
+    server: Server, delays: list[float], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     start = time.monotonic()
-    monkeypatch.setattr(time, "monotonic", lambda: start + sum(naps))
-    given_up: list[float] = []
-    client = Client(Credential(server.url), answered=True, on_given_up=lambda: given_up.append(sum(naps)))
+    monkeypatch.setattr(time, "monotonic", lambda: start + sum(delays))
+    unreachable_at: list[float] = []
+    client = Client(
+        Credential(server.url), has_responded=True, on_unreachable=lambda: unreachable_at.append(sum(delays))
+    )
     waited = []
-    for answer in (Answer(RESET), Answer(RESET), OK, Answer(RESET)):
-        server.answers = [answer]
-        before = sum(naps)
-        if answer is OK:
+    for reply in (Reply(RESET), Reply(RESET), OK, Reply(RESET)):
+        server.replies = [reply]
+        before = sum(delays)
+        if reply is OK:
             client.get("/x")
             continue
         with pytest.raises(UnreachableError):
             client.get("/x")
-        waited.append(sum(naps) - before)
+        waited.append(sum(delays) - before)
 
     long, short, long_again = waited
     assert min(long, long_again) > 20 > 5 > short
-    assert len(given_up) == 2
+    assert len(unreachable_at) == 2
 
 
-def test_unexplained_server_error_gets_three_attempts(server: Server, client: Client) -> None:
-    server.answers = [CRASHED]
+def test_unknown_server_error_gets_three_attempts(server: Server, client: Client) -> None:
+    server.replies = [INTERNAL_ERROR]
 
     with pytest.raises(ApiError):
         client.get("/x")
-    assert len(server.requests) == client_module.UNEXPLAINED_TRIES
+    assert len(server.requests) == client_module.MAX_INTERNAL_ERROR_ATTEMPTS
 
 
-@pytest.mark.parametrize("failure", [CRASHED, NO_WEBHOOK, refused(429, "storage is (re)initializing")])
-def test_connection_failures_do_not_use_up_limited_retries(server: Server, client: Client, failure: Answer) -> None:
+@pytest.mark.parametrize("failure", [INTERNAL_ERROR, NO_WEBHOOK, error_reply(429, "storage is (re)initializing")])
+def test_connection_failures_do_not_use_up_limited_retries(server: Server, client: Client, failure: Reply) -> None:
     """A server is likely to return these errors right after a restart."""
-    server.answers = [OK, *[Answer(RESET)] * client_module.FEW_TRIES, failure, OK]
+    server.replies = [OK, *[Reply(RESET)] * client_module.MAX_UNAVAILABLE_ATTEMPTS, failure, OK]
     client.get("/x")
 
     assert client.get("/x").body == OK.body
 
 
-def test_retry_after_beyond_retry_window_fails_immediately(server: Server, naps: list[float]) -> None:
-    server.answers = [refused(429, Retry_After="100")]
+def test_retry_after_beyond_retry_window_fails_immediately(server: Server, delays: list[float]) -> None:
+    server.replies = [error_reply(429, Retry_After="100")]
 
     with pytest.raises(ApiError):
         Client(Credential(server.url)).get("/x")
-    assert (len(server.requests), naps) == (1, [])
+    assert (len(server.requests), delays) == (1, [])
 
 
 def test_redirect_is_an_error(server: Server, client: Client) -> None:
-    server.answers = [Answer(302, "", {"Location": "/login"})]
+    server.replies = [Reply(302, "", {"Location": "/login"})]
 
-    with pytest.raises(ClusterError, match="redirects to another address"):
+    with pytest.raises(ClusterError, match="unexpected redirect"):
         client.get("/version")
     assert len(server.requests) == 1
 
 
 def test_discovery_rejects_html_response(server: Server, client: Client) -> None:
-    server.answers = [Answer(200, "<html>")]
+    server.replies = [Reply(200, "<html>")]
 
-    with pytest.raises(ClusterError, match="does not answer as an API server"):
-        discover(client)
+    with pytest.raises(ClusterError, match="is not a Kubernetes API server"):
+        fetch_discovery(client)
 
 
 def test_discovery_rejects_server_without_aggregated_discovery(server: Server, client: Client) -> None:
-    server.answers = [Answer(body={"gitVersion": "v1.25.0"}), refused(406)]
+    server.replies = [Reply(body={"gitVersion": "v1.25.0"}), error_reply(406)]
 
-    with pytest.raises(ClusterError, match=r"\(v1.25.0\) has no aggregated discovery. Use Kubernetes 1.29 or newer"):
-        discover(client)
+    with pytest.raises(ClusterError, match=r"\(v1.25.0\) does not support aggregated discovery. Use Kubernetes 1.29"):
+        fetch_discovery(client)
 
 
 def test_retries_can_be_disabled_per_request(server: Server, client: Client) -> None:
-    server.answers = [DOWN]
+    server.replies = [DOWN]
 
     with pytest.raises(ApiError):
         client.request("GET", "/x", retry=False)
     assert len(server.requests) == 1
 
 
-def test_server_that_never_responded_fails_quickly(naps: list[float]) -> None:
+def test_server_that_never_responded_fails_quickly(delays: list[float]) -> None:
     with pytest.raises(UnreachableError) as caught:
         Client(Credential("https://127.0.0.1:1")).get("/version")
 
     assert str(caught.value) == (
-        "https://127.0.0.1:1 can't be reached: connection refused."
-        " Check addon_kubeconfig / K8S_AUTH_KUBECONFIG and that the API server is up."
+        "cannot reach https://127.0.0.1:1: connection refused."
+        " Check that the API server is running, and check addon_kubeconfig or K8S_AUTH_KUBECONFIG."
     )
-    assert len(naps) == 2
-    assert sum(naps) < 5
+    assert len(delays) == 2
+    assert sum(delays) < 5
 
 
 @pytest.mark.parametrize(
     ("credential", "message"),
     [
-        (Credential("https://no-such-host.invalid"), "its name can't be resolved"),
-        (Credential("https://a b"), "that is no address"),
+        (Credential("https://no-such-host.invalid"), ": cannot resolve the host name"),
+        (Credential("https://a b"), ": invalid URL"),
         (
             Credential("https://10.0.0.1", proxy="http://user:pw@127.0.0.1:1"),
-            "through the proxy http://127.0.0.1:1: connection refused",
+            " through proxy http://127.0.0.1:1: connection refused",
         ),
     ],
 )
 def test_connection_error_explains_cause(credential: Credential, message: str) -> None:
     with pytest.raises(UnreachableError) as caught:
         Client(credential).get("/version")
-    assert caught.value.message == f"{credential.host} can't be reached: {message}"
+    assert caught.value.message == f"cannot reach {credential.host}{message}"
 
 
 def test_reports_read_timeout(server: Server) -> None:
     wait = threading.Event()
 
-    def slow(_request: Request) -> Answer:
+    def slow(_request: Request) -> Reply:
         wait.wait(5)
         return OK
 
-    server.answers = [slow]
-    with pytest.raises(UnreachableError, match="no answer in time"):
+    server.replies = [slow]
+    with pytest.raises(UnreachableError, match="read timed out"):
         Client(Credential(server.url), retry_window=0).request("GET", "/x", timeout=0.1)
     wait.set()
 
 
 def test_reports_server_without_tls(server: Server) -> None:
-    with pytest.raises(UnreachableError, match="it does not speak TLS"):
+    with pytest.raises(UnreachableError, match="does not use TLS"):
         Client(Credential(server.url.replace("http:", "https:"))).get("/x")
 
 
-def by_token(request: Request) -> Answer:
-    return OK if request.headers["Authorization"] == "Bearer new" else refused(401, "Unauthorized")
+def by_token(request: Request) -> Reply:
+    return OK if request.headers["Authorization"] == "Bearer new" else error_reply(401, "Unauthorized")
 
 
-@pytest.mark.parametrize("broken", [{"ca": "CA"}, {"client_certificate": "CERT", "client_key": "KEY"}])
+@pytest.mark.parametrize("broken", [{"ca_data": "CA"}, {"client_certificate": "CERT", "client_key": "KEY"}])
 def test_reports_certificates_that_are_not_pem(server: Server, tmp_path: Path, broken: dict[str, str]) -> None:
     credential = Credential(server.url.replace("http:", "https:"), **broken)  # type: ignore[arg-type]
-    with pytest.raises(UnreachableError, match="a certificate or a key of the login is not PEM"):
-        Client(credential, files=tmp_path).get("/x")
+    with pytest.raises(UnreachableError, match="not in PEM format"):
+        Client(credential, cert_dir=tmp_path).get("/x")
 
 
 def test_rejected_credentials_are_renewed_once_for_all_threads(server: Server) -> None:
-    server.answers = [by_token]
-    logins: list[Credential] = []
+    server.replies = [by_token]
+    renewals: list[Credential] = []
 
-    def log_in(_refused: Credential) -> Credential:
-        logins.append(Credential(server.url, token="Bearer new"))
-        return logins[-1]
+    def renew_credentials(_rejected: Credential) -> Credential:
+        renewals.append(Credential(server.url, token="Bearer new"))
+        return renewals[-1]
 
-    client = Client(Credential(server.url, token="Bearer old"), on_unauthorized=log_in)
+    client = Client(Credential(server.url, token="Bearer old"), on_unauthorized=renew_credentials)
     with ThreadPoolExecutor(8) as pool:
-        answers = list(pool.map(lambda _number: client.get("/x").status, range(24)))
+        statuses = list(pool.map(lambda _number: client.get("/x").status, range(24)))
 
-    assert answers == [200] * 24
-    assert len(logins) == 1
+    assert statuses == [200] * 24
+    assert len(renewals) == 1
 
 
 @pytest.mark.parametrize("renew", [True, False])
 def test_reports_credentials_that_stay_rejected(server: Server, renew: bool) -> None:
-    server.answers = [refused(401, "Unauthorized")]
+    server.replies = [error_reply(401, "Unauthorized")]
     credential = Credential(server.url, token="Bearer s3cret", source='user "me" of /k')
 
     with pytest.raises(CredentialError) as caught:
-        Client(credential, on_unauthorized=(lambda _refused: credential) if renew else None).get("/x")
+        Client(credential, on_unauthorized=(lambda _rejected: credential) if renew else None).get("/x")
 
     assert str(caught.value) == (
         f'the API server {server.url} does not accept the credentials of user "me" of /k.'
@@ -494,8 +501,8 @@ def test_reports_credentials_that_stay_rejected(server: Server, renew: bool) -> 
 
 def test_client_certificate_file_is_private(tmp_path: Path) -> None:
     credential = Credential("https://127.0.0.1:1", client_certificate="CERT", client_key="KEY")
-    for _time in range(2):
-        Client(credential, files=tmp_path)
+    for _ in range(2):
+        Client(credential, cert_dir=tmp_path)
 
     (path,) = tmp_path.iterdir()
     assert path.read_text() == "CERT\nKEY\n"
@@ -503,21 +510,21 @@ def test_client_certificate_file_is_private(tmp_path: Path) -> None:
 
 
 def test_client_certificate_requires_managed_directory() -> None:
-    with pytest.raises(ValueError, match="needs a folder"):
+    with pytest.raises(ValueError, match="requires cert_dir"):
         Client(Credential("https://127.0.0.1:1", client_certificate="CERT", client_key="KEY"))
 
 
-def page(names: str, token: str = "", version: str = "7") -> Answer:
+def page(names: str, token: str = "", version: str = "7") -> Reply:
     metadata = {"resourceVersion": version, **({"continue": token} if token else {})}
-    return Answer(body={"metadata": metadata, "items": [{"metadata": {"name": name}} for name in names]})
+    return Reply(body={"metadata": metadata, "items": [{"metadata": {"name": name}} for name in names]})
 
 
-def names(found: tuple[list[dict[str, Any]], str]) -> tuple[str, str]:
-    return "".join(item["metadata"]["name"] for item in found[0]), found[1]
+def names(result: tuple[list[dict[str, Any]], str]) -> tuple[str, str]:
+    return "".join(item["metadata"]["name"] for item in result[0]), result[1]
 
 
 def test_list_reads_all_pages(server: Server, client: Client) -> None:
-    server.answers = [page("ab", "t1"), page("cd", "t2"), page("e", version="9")]
+    server.replies = [page("ab", "t1"), page("cd", "t2"), page("e", version="9")]
 
     assert names(client.list_all("/x", "a=b", limit=2)) == ("abcde", "9")
     assert [request.path for request in server.requests] == [
@@ -528,8 +535,8 @@ def test_list_reads_all_pages(server: Server, client: Client) -> None:
 
 
 def test_list_restarts_after_continue_token_expires(server: Server, client: Client) -> None:
-    expired = refused(410, "The provided continue parameter is too old")
-    server.answers = [page("ab", "t1"), expired, page("ab", "t1"), expired, page("abc")]
+    expired = error_reply(410, "The provided continue parameter is too old")
+    server.replies = [page("ab", "t1"), expired, page("ab", "t1"), expired, page("abc")]
 
     assert names(client.list_all("/x", limit=2)) == ("abc", "7")
     assert server.requests[-1].path == "/x"
@@ -537,29 +544,54 @@ def test_list_restarts_after_continue_token_expires(server: Server, client: Clie
 
 def test_lost_lock_stops_writes_but_not_reads(server: Server) -> None:
     """The lock is lost during the first attempt of the first write."""
-    lost, permit = threading.Event(), WritePermit()
-    client = Client(Credential(server.url), permit=permit)
+    lost, guard = threading.Event(), WriteGuard()
+    client = Client(Credential(server.url), write_guard=guard)
 
-    def refuse() -> None:
+    def raise_lock_error() -> None:
         raise LockError("the lock was lost")
 
-    def lose(_request: Request) -> Answer:
+    def lose_lock(_request: Request) -> Reply:
         lost.set()
-        return refused(503)
+        return error_reply(503)
 
-    writes: list[tuple[Callable[[], object], Answer | Callable[[Request], Answer]]] = [
-        (lambda: client.apply("/x", {}), lose),
+    writes: list[tuple[Callable[[], object], Reply | Callable[[Request], Reply]]] = [
+        (lambda: client.apply("/x", {}), lose_lock),
         (lambda: client.delete("/x"), OK),
-        (lambda: client.create("/x", {"metadata": {"name": "a"}}, lambda _found: True), OK),
+        (lambda: client.create("/x", {"metadata": {"name": "a"}}, lambda _live: True), OK),
     ]
-    with permit.bound_to(lost, refuse):
-        for write, answer in writes:
-            server.answers = [answer]
+    with guard.bind_to_lock(lost, raise_lock_error):
+        for write, reply in writes:
+            server.replies = [reply]
             with pytest.raises(LockError):
                 write()
-        server.answers = [refused(503), OK]
+        server.replies = [error_reply(503), OK]
         client.get("/x")
         client.apply("/x", {}, dry_run=True)
         client.post("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", {})
     client.put("/x", {})
     assert server.methods == ["PATCH", "GET", "GET", "PATCH", "POST", "PUT"]
+
+
+@pytest.mark.parametrize(
+    ("replies", "expected", "succeeds"),
+    [
+        ([OK], "PUT", True),
+        ([error_reply(409), error_reply(409), OK], "PUT refresh PUT refresh PUT", True),
+        ([error_reply(409)], "PUT refresh PUT refresh PUT", False),
+        ([EXISTS, OK], "PUT", False),
+        ([error_reply(422), OK], "PUT", False),
+    ],
+)
+def test_retry_on_conflict_retries_only_failed_preconditions(
+    server: Server, client: Client, replies: list[Reply], expected: str, succeeds: bool
+) -> None:
+    server.replies = [*replies]
+    calls: list[str] = []
+
+    def update() -> Any:
+        calls.append("PUT")
+        return client.put("/x", {}).body
+
+    with nullcontext() if succeeds else pytest.raises(ApiError):
+        assert retry_on_conflict(update, refresh=lambda: calls.append("refresh"), attempts=3) == OK.body
+    assert " ".join(calls) == expected

@@ -11,26 +11,26 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth im
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.custom_checks import ReadyRule
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.kstatus import Readiness
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.live_checks import LiveRules
-from tests.support.small_server import SmallServer
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.live_checks import ReadinessChecker
+from tests.support.small_server import StubApiServer
 
 CLASSES = "/apis/storage.k8s.io/v1/storageclasses"
 EVENTS = "/api/v1/namespaces/space/events"
 PODS = "/api/v1/namespaces/space/pods"
 READY = Readiness("ready")
-UNBOUND = Readiness("waiting", "it is not bound to a volume")
-LATE = Readiness("ready", "it waits for its first consumer")
+UNBOUND = Readiness("waiting", "the PVC is not bound")
+UNUSED = Readiness("ready", "the PVC is waiting for its first consumer")
 
 
-def rules(server: SmallServer, *entries: dict[str, Any]) -> LiveRules:
-    return LiveRules(Client(Credential(server.url)), [ReadyRule.of(entry) for entry in entries])
+def make_checker(server: StubApiServer, *entries: dict[str, Any]) -> ReadinessChecker:
+    return ReadinessChecker(Client(Credential(server.url)), [ReadyRule.from_dict(entry) for entry in entries])
 
 
-def listed(*items: dict[str, Any]) -> dict[str, Any]:
+def object_list(*items: dict[str, Any]) -> dict[str, Any]:
     return {"metadata": {}, "items": list(items)}
 
 
-def claim(storage_class: str, **metadata: Any) -> dict[str, Any]:
+def pvc(storage_class: str, **metadata: Any) -> dict[str, Any]:
     return {
         "apiVersion": "v1",
         "kind": "PersistentVolumeClaim",
@@ -40,58 +40,58 @@ def claim(storage_class: str, **metadata: Any) -> dict[str, Any]:
     }
 
 
-def test_unused_pvc_is_ready_if_it_waits_for_first_consumer(server: SmallServer) -> None:
-    server.answers[CLASSES] = listed(
+def test_unused_pvc_is_ready_if_it_waits_for_first_consumer(server: StubApiServer) -> None:
+    server.responses[CLASSES] = object_list(
         {"metadata": {"name": "late"}, "volumeBindingMode": "WaitForFirstConsumer"},
         {"metadata": {"name": "now"}, "volumeBindingMode": "Immediate"},
     )
-    judge = rules(server)
-    assert judge(claim("late")) == LATE
-    assert judge(claim("now")) == UNBOUND
-    assert judge(claim("late", annotations={"volume.kubernetes.io/selected-node": "n"})) == UNBOUND
-    assert judge(claim("late", deletionTimestamp="…")).state == "waiting"
-    assert server.asked == [CLASSES]
+    check = make_checker(server)
+    assert check(pvc("late")) == UNUSED
+    assert check(pvc("now")) == UNBOUND
+    assert check(pvc("late", annotations={"volume.kubernetes.io/selected-node": "n"})) == UNBOUND
+    assert check(pvc("late", deletionTimestamp="…")).state == "waiting"
+    assert server.requested_paths == [CLASSES]
 
 
-def test_forbidden_storage_class_list_is_retried(server: SmallServer) -> None:
-    server.answers[CLASSES] = 403
-    judge = rules(server)
-    assert judge(claim("late")) == UNBOUND
-    server.answers[CLASSES] = listed({"metadata": {"name": "late"}, "volumeBindingMode": "WaitForFirstConsumer"})
-    assert judge(claim("late")) == LATE
+def test_forbidden_storage_class_list_is_retried(server: StubApiServer) -> None:
+    server.responses[CLASSES] = 403
+    check = make_checker(server)
+    assert check(pvc("late")) == UNBOUND
+    server.responses[CLASSES] = object_list({"metadata": {"name": "late"}, "volumeBindingMode": "WaitForFirstConsumer"})
+    assert check(pvc("late")) == UNUSED
 
 
-def test_pvc_event_is_used_when_storage_classes_are_forbidden(server: SmallServer) -> None:
-    server.answers |= {CLASSES: 403, EVENTS: listed()}
-    judge = rules(server)
-    found = judge(claim("late"))
-    assert (found, found.again < 10) == (UNBOUND, True)
-    server.answers[EVENTS] = listed({"reason": "WaitForFirstConsumer"})
-    assert judge(claim("late")) == LATE
+def test_pvc_event_is_used_when_storage_classes_are_forbidden(server: StubApiServer) -> None:
+    server.responses |= {CLASSES: 403, EVENTS: object_list()}
+    check = make_checker(server)
+    readiness = check(pvc("late"))
+    assert (readiness, readiness.recheck_after < 10) == (UNBOUND, True)
+    server.responses[EVENTS] = object_list({"reason": "WaitForFirstConsumer"})
+    assert check(pvc("late")) == UNUSED
 
 
-def test_ready_rule_overrides_builtin_check(server: SmallServer) -> None:
-    judge = rules(server, {"kind": "PersistentVolumeClaim", "jsonPath": "{.status.phase}", "value": "Bound"})
-    assert judge(claim("late")) == Readiness("waiting", "{.status.phase} is Pending, not Bound")
-    assert server.asked == []
+def test_ready_rule_overrides_builtin_check(server: StubApiServer) -> None:
+    check = make_checker(server, {"kind": "PersistentVolumeClaim", "jsonPath": "{.status.phase}", "value": "Bound"})
+    assert check(pvc("late")) == Readiness("waiting", "{.status.phase} is Pending, not Bound")
+    assert server.requested_paths == []
 
 
-def test_ready_rules_decide_which_kinds_are_not_read(server: SmallServer) -> None:
-    judge = rules(
+def test_ready_rules_decide_which_kinds_are_not_read(server: StubApiServer) -> None:
+    check = make_checker(
         server,
         {"kind": "ConfigMap", "jsonPath": "{.data.done}"},
         {"group": "apps", "kind": "Deployment", "wait": False},
         {"kind": "X", "wait": False},
         {"kind": "X", "condition": "Up"},
     )
-    unasked = {kind: judge.are_unasked(kind) for kind in [("", "ConfigMap"), ("", "Secret"), ("", "Service")]}
-    assert unasked == {("", "ConfigMap"): False, ("", "Secret"): True, ("", "Service"): False}
-    assert judge.are_unasked(("apps", "Deployment"))
-    assert not judge.are_unasked(("x.io", "X"))
+    always_ready = {kind: check.is_always_ready(kind) for kind in [("", "ConfigMap"), ("", "Secret"), ("", "Service")]}
+    assert always_ready == {("", "ConfigMap"): False, ("", "Secret"): True, ("", "Service"): False}
+    assert check.is_always_ready(("apps", "Deployment"))
+    assert not check.is_always_ready(("x.io", "X"))
 
 
-def test_crd_is_ready_when_every_version_is_served(server: SmallServer) -> None:
-    definition = {
+def test_crd_is_ready_when_every_version_is_served(server: StubApiServer) -> None:
+    crd = {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
         "metadata": {"name": "things.x.io"},
@@ -109,15 +109,15 @@ def test_crd_is_ready_when_every_version_is_served(server: SmallServer) -> None:
             "conditions": [{"type": "Established", "status": "True"}, {"type": "NamesAccepted", "status": "True"}]
         },
     }
-    judge = rules(server)
+    check = make_checker(server)
     served, other = {"resources": [{"kind": "Thing"}]}, {"resources": [{"kind": "Other"}]}
-    assert judge(definition) == Readiness("waiting", "v2 is not served yet")
-    assert judge(definition).again < 1
+    assert check(crd) == Readiness("waiting", "v2 is not served yet")
+    assert check(crd).recheck_after < 1
 
-    server.answers |= {"/apis/x.io/v2": served, "/apis/x.io/v1": other}
-    assert judge(definition) == Readiness("waiting", "v1 is not served yet")
-    server.answers["/apis/x.io/v1"] = served
-    assert judge(definition) == READY
+    server.responses |= {"/apis/x.io/v2": served, "/apis/x.io/v1": other}
+    assert check(crd) == Readiness("waiting", "v1 is not served yet")
+    server.responses["/apis/x.io/v1"] = served
+    assert check(crd) == READY
 
 
 def replica_set(uid: str = "top", available: int = 0) -> dict[str, Any]:
@@ -137,28 +137,28 @@ def pod(reason: str) -> dict[str, Any]:
     }
 
 
-def test_workload_pods_are_inspected_at_intervals(server: SmallServer, monkeypatch: pytest.MonkeyPatch) -> None:
-    judge = rules(server)
-    server.answers[PODS] = listed(pod("ErrImagePull"))
-    assert judge(replica_set()) == Readiness("waiting", "0 of 1 replicas available")
-    assert server.asked == []
-    assert judge(replica_set()).again <= 10
+def test_workload_pods_are_inspected_at_intervals(server: StubApiServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    check = make_checker(server)
+    server.responses[PODS] = object_list(pod("ErrImagePull"))
+    assert check(replica_set()) == Readiness("waiting", "0 of 1 replicas available")
+    assert server.requested_paths == []
+    assert check(replica_set()).recheck_after <= 10
 
-    judge = LiveRules(Client(Credential(server.url)), timeouts=Timeouts(pod_check=0.0))
+    check = ReadinessChecker(Client(Credential(server.url)), timeouts=Timeouts(pod_check=0.0))
     reported = "0 of 1 replicas available; pod a-1: container c: ErrImagePull"
-    assert judge(replica_set()) == Readiness("waiting", reported)
-    assert judge(replica_set(available=1)) == READY
+    assert check(replica_set()) == Readiness("waiting", reported)
+    assert check(replica_set(available=1)) == READY
 
-    monkeypatch.setattr(judge, "_timeouts", Timeouts())
-    judge(replica_set())
-    asked = len(server.asked)
-    assert judge(replica_set()) == Readiness("waiting", reported)
-    assert len(server.asked) == asked
+    monkeypatch.setattr(check, "_timeouts", Timeouts())
+    check(replica_set())
+    request_count = len(server.requested_paths)
+    assert check(replica_set()) == Readiness("waiting", reported)
+    assert len(server.requested_paths) == request_count
 
 
-def test_workload_fails_if_its_pods_cannot_start(server: SmallServer) -> None:
-    judge = LiveRules(Client(Credential(server.url)), timeouts=Timeouts(pod_check=0.0))
-    server.answers[PODS] = listed(pod("InvalidImageName"))
-    assert judge(replica_set()).state == "failed"
-    server.answers[PODS] = 403
-    assert judge(replica_set()) == Readiness("waiting", "0 of 1 replicas available")
+def test_workload_fails_if_its_pods_cannot_start(server: StubApiServer) -> None:
+    check = ReadinessChecker(Client(Credential(server.url)), timeouts=Timeouts(pod_check=0.0))
+    server.responses[PODS] = object_list(pod("InvalidImageName"))
+    assert check(replica_set()).state == "failed"
+    server.responses[PODS] = 403
+    assert check(replica_set()) == Readiness("waiting", "0 of 1 replicas available")

@@ -3,7 +3,7 @@
 kubectl and helm parse with sigs.k8s.io/yaml. kubectl prints the object it would send, and helm prints the values it
 parsed. Helm stores all numbers as 64-bit floats; kubectl also has integers.
 
-Kustomize uses YAML 1.2, where ``y``, ``no`` and ``on`` are strings, dates are timestamps and numeric keys are rejected.
+Kustomize uses YAML 1.2, where `y`, `no` and `on` are strings, dates are timestamps and numeric keys are rejected.
 So these tests compare how the parser and kubectl read the output of kustomize.
 """
 
@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import subprocess
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -22,10 +23,10 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import DocumentError
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import (
     dump_yaml,
-    read_documents,
-    read_one,
+    parse_documents,
+    parse_single_document,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.output import read_helm_output
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.output import parse_helm_output
 from tests.support import sampling
 from tests.support.chart_repository import write_chart
 
@@ -63,11 +64,11 @@ _CHARACTERS = "0123456789" * 3 + "..__--++eE::" + "abxXoOyYnNfFtTlLuUiI~=<>,/%é
 _PIECES = ("0x", "0b", "0o", "0", ".", "e", "E", "_", "-", "+", "1", "9", "17", "1e3", ".inf", ".nan", "null", "true")
 
 
-def words(count: int) -> list[str]:
-    """Return the fixed scalars plus similar random ones, ``count`` in total."""
-    rng = sampling.generator("YAML scalars")
-    found = dict.fromkeys([*FIXED.split(), *TAGGED, *FLOAT_KEYS])
-    while len(found) < count:
+def generate_scalars(count: int) -> list[str]:
+    """Return the fixed scalars plus similar random ones, `count` in total."""
+    rng = sampling.create_rng("YAML scalars")
+    scalars = dict.fromkeys([*FIXED.split(), *TAGGED, *FLOAT_KEYS])
+    while len(scalars) < count:
         match rng.randint(0, 5):
             case 0 | 1:
                 text = "".join(rng.choice(_CHARACTERS) for _ in range(rng.randint(1, 8)))
@@ -80,8 +81,8 @@ def words(count: int) -> list[str]:
                 text = format(rng.uniform(-10, 10) * 10 ** rng.randint(-30, 30), form)
         if rng.random() < 0.1:
             text = rng.choice(["'{}'", '"{}"', "!!str {}", "!!int {}", "!!float {}", "!!bool {}"]).format(text)
-        found[text] = None
-    return list(found)
+        scalars[text] = None
+    return list(scalars)
 
 
 STRUCTURES = [
@@ -143,38 +144,38 @@ STRICTER = {
 OBJECT = "apiVersion: example.com/v1\nkind: Corpus\nmetadata:\n  name: corpus\n"
 
 
-def written(position: str, scalars: Iterable[str]) -> str:
+def build_document(position: str, scalars: Iterable[str]) -> str:
     forms = {"values": "- v: {}\n", "keys": "- {}: v\n"}
     return "cases:\n" + "".join(map(forms[position].format, scalars))
 
 
 @dataclass(frozen=True, slots=True)
-class Programs:
+class Binaries:
     """Parse YAML with the real binaries."""
 
     paths: Mapping[str, Path]
-    folder: Path
+    directory: Path
 
-    def run(self, program: str, *arguments: str | Path) -> str | None:
-        """Return the output of a command, or ``None`` if it fails."""
-        command = [self.paths[program], *arguments]
-        done = subprocess.run(
-            command, capture_output=True, text=True, check=False, env={"HOME": str(self.folder)}, timeout=60
+    def run(self, binary: str, *arguments: str | Path) -> str | None:
+        """Return the output of a command, or `None` if it fails."""
+        command = [self.paths[binary], *arguments]
+        result = subprocess.run(
+            command, capture_output=True, text=True, check=False, env={"HOME": str(self.directory)}, timeout=60
         )
-        return None if done.returncode else done.stdout
+        return None if result.returncode else result.stdout
 
     def kubectl(self, text: str) -> Any:
-        """Return the object that kubectl would send, or ``None`` if kubectl rejects it."""
-        file = self.folder / "object.yaml"
+        """Return the object that kubectl would send, or `None` if kubectl rejects it."""
+        file = self.directory / "object.yaml"
         file.write_text(text)
         output = self.run("kubectl", "label", "--local", "--filename", file, "read=yes", "--output", "json")
         return None if output is None else json.loads(output, parse_int=_integer)
 
     def helm(self, text: str) -> Any:
-        """Return values as a template sees them, with all numbers as floats, or ``None`` if helm rejects them."""
+        """Return values as a template sees them, with all numbers as floats, or `None` if helm rejects them."""
         template = "apiVersion: v1\nkind: ConfigMap\ndata:\n  read: {{ .Values | toJson | b64enc }}\n"
-        chart = write_chart(self.folder, "reader", "1.0.0", {"templates/a.yaml": template})
-        file = self.folder / "values.yaml"
+        chart = write_chart(self.directory, "reader", "1.0.0", {"templates/a.yaml": template})
+        file = self.directory / "values.yaml"
         file.write_text(text)
         output = self.run("helm", "template", "release", chart, "--values", file)
         if output is None:
@@ -183,16 +184,16 @@ class Programs:
 
     def kustomize(self, text: str, **kustomization: Any) -> str:
         """Run kustomize on an object. The kustomization is JSON, like those that the collection writes."""
-        (self.folder / "kustomization.yaml").write_text(json.dumps({"resources": ["corpus.yaml"], **kustomization}))
-        (self.folder / "corpus.yaml").write_text(text)
-        output = self.run("kustomize", "build", self.folder)
+        (self.directory / "kustomization.yaml").write_text(json.dumps({"resources": ["corpus.yaml"], **kustomization}))
+        (self.directory / "corpus.yaml").write_text(text)
+        output = self.run("kustomize", "build", self.directory)
         assert output is not None
         return output
 
 
 @pytest.fixture(scope="module")
-def official(programs: Mapping[str, Path], tmp_path_factory: pytest.TempPathFactory) -> Programs:
-    return Programs(programs, tmp_path_factory.mktemp("corpus"))
+def binaries(binary_paths: Mapping[str, Path], tmp_path_factory: pytest.TempPathFactory) -> Binaries:
+    return Binaries(binary_paths, tmp_path_factory.mktemp("corpus"))
 
 
 def _integer(digits: str) -> int | float:
@@ -205,33 +206,35 @@ def _float(digits: str) -> float:
     return float(digits) + 0.0
 
 
-def sent(value: Any, integer: Callable[[str], float] = _integer) -> Any:
+def json_round_trip(value: Any, integer: Callable[[str], float] = _integer) -> Any:
     """Return the value after a JSON round trip."""
     return json.loads(json.dumps(value), parse_int=integer)
 
 
-def exactly(value: Any) -> str:
+def to_exact_json(value: Any) -> str:
     """Return a string that distinguishes 1, 1.0, true and "1"."""
     return json.dumps(value, sort_keys=True)
 
 
-def read(position: str, scalar: str) -> Any:
-    """Parse one case, or return ``None`` if the parser rejects it."""
+def parse_case(position: str, scalar: str) -> Any:
+    """Parse one case, or return `None` if the parser rejects it."""
     try:
-        return read_one(written(position, [scalar]), "x")["cases"][0]
+        return parse_single_document(build_document(position, [scalar]), "x")["cases"][0]
     except DocumentError:
         return None
 
 
-def accepted(position: str, scalars: Sequence[str]) -> dict[str, Any]:
-    cases = {scalar: read(position, scalar) for scalar in scalars}
+def accepted_cases(position: str, scalars: Sequence[str]) -> dict[str, Any]:
+    cases = {scalar: parse_case(position, scalar) for scalar in scalars}
     return {scalar: case for scalar, case in cases.items() if case is not None}
 
 
-def differing(cases: Mapping[str, Any], theirs: list[Any]) -> list[tuple[str, str, str]]:
+def find_differences(cases: Mapping[str, Any], theirs: list[Any]) -> list[tuple[str, str, str]]:
     pairs = zip(cases.items(), theirs, strict=True)
     return [
-        (scalar, exactly(ours), exactly(other)) for (scalar, ours), other in pairs if exactly(ours) != exactly(other)
+        (scalar, to_exact_json(ours), to_exact_json(other))
+        for (scalar, ours), other in pairs
+        if to_exact_json(ours) != to_exact_json(other)
     ]
 
 
@@ -240,95 +243,111 @@ COUNT = sampling.count(sample=500, full=5000)
 
 
 @POSITIONS
-def test_scalars_parse_as_in_kubectl(official: Programs, position: str) -> None:
-    cases = accepted(position, words(COUNT))
+def test_scalars_parse_as_in_kubectl(binaries: Binaries, position: str) -> None:
+    cases = accepted_cases(position, generate_scalars(COUNT))
     assert len(cases) > COUNT * 0.8
-    theirs = official.kubectl(OBJECT + written(position, cases))["cases"]
-    assert differing({scalar: sent(case) for scalar, case in cases.items()}, theirs) == []
+    theirs = binaries.kubectl(OBJECT + build_document(position, cases))["cases"]
+    assert find_differences({scalar: json_round_trip(case) for scalar, case in cases.items()}, theirs) == []
 
 
 @POSITIONS
-def test_scalars_parse_as_in_helm_values(official: Programs, position: str) -> None:
-    cases = accepted(position, words(COUNT))
-    theirs = official.helm(written(position, cases))["cases"]
-    assert differing({scalar: sent(case, _float) for scalar, case in cases.items()}, theirs) == []
+def test_scalars_parse_as_in_helm_values(binaries: Binaries, position: str) -> None:
+    cases = accepted_cases(position, generate_scalars(COUNT))
+    theirs = binaries.helm(build_document(position, cases))["cases"]
+    assert find_differences({scalar: json_round_trip(case, _float) for scalar, case in cases.items()}, theirs) == []
 
 
 @POSITIONS
-def test_kustomize_output_parses_as_in_kubectl(official: Programs, position: str) -> None:
-    cases = accepted(position, words(COUNT))
+def test_kustomize_output_parses_as_in_kubectl(binaries: Binaries, position: str) -> None:
+    cases = accepted_cases(position, generate_scalars(COUNT))
     if position == "keys":
         # Kustomize rejects keys that are not strings in YAML 1.2.
         others = ("!", "2024-", "2001-")
-        texts = [case for case, value in accepted("values", list(cases)).items() if isinstance(value["v"], str)]
-        cases = dict.fromkeys([case for case in texts if not case.startswith(others)] + ["y", "N", "yes", "on", "OFF"])
-    output = official.kustomize(OBJECT + written(position, [case for case in cases if not case.startswith("!!bool")]))
-    (document,) = read_documents(output, "x")
-    theirs = official.kubectl(output)
+        strings = [case for case, value in accepted_cases("values", list(cases)).items() if isinstance(value["v"], str)]
+        cases = dict.fromkeys(
+            [case for case in strings if not case.startswith(others)] + ["y", "N", "yes", "on", "OFF"]
+        )
+    output = binaries.kustomize(
+        OBJECT + build_document(position, [case for case in cases if not case.startswith("!!bool")])
+    )
+    (document,) = parse_documents(output, "x")
+    theirs = binaries.kubectl(output)
     assert len(theirs["cases"]) > COUNT * 0.2
     assert (
-        differing({str(number): sent(case) for number, case in enumerate(document.value["cases"])}, theirs["cases"])
+        find_differences(
+            {str(number): json_round_trip(case) for number, case in enumerate(document.value["cases"])}, theirs["cases"]
+        )
         == []
     )
 
 
 @pytest.mark.long
 @POSITIONS
-def test_scalars_rejected_by_parser_are_rejected_by_kubectl(official: Programs, position: str) -> None:
+def test_scalars_rejected_by_parser_are_rejected_by_kubectl(binaries: Binaries, position: str) -> None:
     scalars = [*FIXED.split(), *TAGGED, "1e39", "? a", "!!python/name:os.system x", "\tx"]
-    refused = [scalar for scalar in scalars if read(position, scalar) is None]
-    assert len(refused) > 15
-    read_there = {scalar for scalar in refused if official.kubectl(OBJECT + written(position, [scalar])) is not None}
-    assert read_there == STRICTER[position] & set(refused)
+    rejected = [scalar for scalar in scalars if parse_case(position, scalar) is None]
+    assert len(rejected) > 15
+    accepted_by_kubectl = {
+        scalar for scalar in rejected if binaries.kubectl(OBJECT + build_document(position, [scalar])) is not None
+    }
+    assert accepted_by_kubectl == STRICTER[position] & set(rejected)
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("text", STRUCTURES)
-def test_structures_parse_as_in_kubectl(official: Programs, text: str) -> None:
-    theirs = official.kubectl(f"{OBJECT}{text}\n")
+def test_structures_parse_as_in_kubectl(binaries: Binaries, text: str) -> None:
+    theirs = binaries.kubectl(f"{OBJECT}{text}\n")
     if theirs is None:
         with pytest.raises(DocumentError):
-            read_documents(f"{OBJECT}{text}\n", "x", last_key_wins=True)
+            parse_documents(f"{OBJECT}{text}\n", "x", last_key_wins=True)
         return
     del theirs["metadata"]["labels"]
-    (document,) = read_documents(f"{OBJECT}{text}\n", "x", last_key_wins=True)
-    assert exactly(sent(document.value)) == exactly(theirs)
+    (document,) = parse_documents(f"{OBJECT}{text}\n", "x", last_key_wins=True)
+    assert to_exact_json(json_round_trip(document.value)) == to_exact_json(theirs)
 
 
-def named(name: str, more: str = "") -> str:
-    return f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\n{more}"
+def config_map(name: str, extra: str = "") -> str:
+    return f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\n{extra}"
 
 
 CHART = {
-    "crds/bom.yaml": "\ufeff---\n" + named("crd-bom"),
+    "crds/bom.yaml": "\ufeff---\n" + config_map("crd-bom"),
     "crds/comment.yaml": "# nothing",
-    "crds/crlf.yaml": (named("crd-crlf") + "---\n" + named("crd-crlf-2") + "...\n").replace("\n", "\r\n"),
+    "crds/crlf.yaml": (config_map("crd-crlf") + "---\n" + config_map("crd-crlf-2") + "...\n").replace("\n", "\r\n"),
     "crds/empty.yaml": "",
     "crds/json.json": json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "crd-json"}}, indent=1),
-    "crds/several.yaml": "# Copyright\n---\n" + named("crd-one") + "--- # and\n" + named("crd-two") + "---\n# end\n---",
-    "templates/bom.yaml": "\ufeff" + named("bom"),
+    "crds/several.yaml": "# Copyright\n---\n"
+    + config_map("crd-one")
+    + "--- # and\n"
+    + config_map("crd-two")
+    + "---\n# end\n---",
+    "templates/bom.yaml": "\ufeff" + config_map("bom"),
     "templates/comment.yaml": "# nothing\n---\n# and nothing\n---\nnull\n---\n",
-    "templates/crlf.yaml": (named("crlf", "data:\n  a: |\n    x\n    y\n---\n") + named("crlf-2")).replace(
+    "templates/crlf.yaml": (config_map("crlf", "data:\n  a: |\n    x\n    y\n---\n") + config_map("crlf-2")).replace(
         "\n", "\r\n"
     ),
     "templates/empty.yaml": "",
-    "templates/ended.yaml": named("ended") + "...\n",
-    "templates/ended-early.yaml": named("ended-early") + "...\n" + named("lost") + "---\n" + named("ended-early-2"),
-    "templates/glued.yaml": f"---{named('glued')}---{named('glued-2')}",
+    "templates/ended.yaml": config_map("ended") + "...\n",
+    "templates/ended-early.yaml": config_map("ended-early")
+    + "...\n"
+    + config_map("lost")
+    + "---\n"
+    + config_map("ended-early-2"),
+    "templates/glued.yaml": f"---{config_map('glued')}---{config_map('glued-2')}",
     "templates/json.json": json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "json"}}),
     "templates/nothing.yaml": "{{/* nothing */}}\n",
-    "templates/scalar.yaml": named(
+    "templates/scalar.yaml": config_map(
         "scalar", "data:\n  a: |\n    ---\n    -----BEGIN X-----\n    ...\n  b: |+\n    c\n\n"
     ),
     "templates/separated.yaml": "--- # one\n"
-    + named("one")
+    + config_map("one")
     + "--- # two\n"
-    + named("two")
+    + config_map("two")
     + "---   \n"
-    + named("three"),
-    "templates/six.yaml": "------\n" + named("six"),
-    "templates/twice.yaml": named("twice", "data: {a: b, a: c}\ndata: {a: d, a: e}\n"),
-    "templates/unended.yaml": named("unended").rstrip("\n"),
+    + config_map("three"),
+    "templates/six.yaml": "------\n" + config_map("six"),
+    "templates/twice.yaml": config_map("twice", "data: {a: b, a: c}\ndata: {a: d, a: e}\n"),
+    "templates/unended.yaml": config_map("unended").rstrip("\n"),
 }
 
 
@@ -338,22 +357,21 @@ bom crlf crlf-2 ended ended-early ended-early-2 glued glued-2 json scalar one tw
 """
 
 
-def test_helm_output_parses_as_helm_would_install_it(official: Programs) -> None:
-    chart = write_chart(official.folder, "odd", "1.0.0", CHART)
-    output = official.run("helm", "template", "release", chart, "--include-crds")
+def test_helm_output_parses_as_helm_would_install_it(binaries: Binaries) -> None:
+    chart = write_chart(binaries.directory, "odd", "1.0.0", CHART)
+    output = binaries.run("helm", "template", "release", chart, "--include-crds")
     assert output is not None
-    documents, warnings = read_helm_output(output, "odd")
+    documents, warnings = parse_helm_output(output, "odd")
     names = [item.manifest["metadata"]["name"] for item in documents]
     assert sorted(names) == sorted(RENDERED.split())
-    assert warnings == [
-        "odd/templates/ended-early.yaml: what follows the line ... is left out, as by Helm; separate it by ---",
-        "odd/templates/twice.yaml: the key data stands twice, and its last value is taken",
-        "odd/templates/twice.yaml: the key data.a stands twice, and its last value is taken",
-    ]
-    # Helm reads what it installs with the same code.
-    file = official.folder / "output.yaml"
+    expected = [("ended-early", "..."), ("twice", "data"), ("twice", "data.a")]
+    for warning, (template, subject) in zip(warnings, expected, strict=True):
+        assert warning.startswith(f"odd/templates/{template}.yaml: ")
+        assert subject in re.findall(r"[\w.]+", warning)
+    # Helm parses manifests with the same library as kubectl.
+    file = binaries.directory / "output.yaml"
     file.write_text(output, newline="")
-    theirs = official.run(
+    theirs = binaries.run(
         "kubectl", "label", "--local", "--filename", file, "read=yes", "--output", "jsonpath={@}{'\\n'}"
     )
     assert theirs is not None
@@ -367,20 +385,20 @@ def test_helm_output_parses_as_helm_would_install_it(official: Programs) -> None
     "text",
     [
         "Thank you\nfor installing\n",
-        named("zero", "data:\n  a: |\n---\n    x\n"),
-        named("x", "-----BEGIN X-----\n"),
+        config_map("zero", "data:\n  a: |\n---\n    x\n"),
+        config_map("x", "-----BEGIN X-----\n"),
         "- a\n",
     ],
 )
-def test_helm_rejects_templates_that_are_not_objects(official: Programs, text: str) -> None:
-    chart = write_chart(official.folder, "broken", "1.0.0", {"templates/a.yaml": text})
-    assert official.run("helm", "template", "release", chart) is None
+def test_helm_rejects_templates_that_are_not_objects(binaries: Binaries, text: str) -> None:
+    chart = write_chart(binaries.directory, "broken", "1.0.0", {"templates/a.yaml": text})
+    assert binaries.run("helm", "template", "release", chart) is None
 
 
-def test_dumped_yaml_means_the_same_to_kubectl(official: Programs) -> None:
-    texts = [*words(400), "a\n", "a\n\n", " a", "a ", "\ta", "---", "# a", "a: ", "\ufeffa", "a\r\nb"]
-    object_ = {**read_one(OBJECT, "x"), "texts": texts, "keys": [{text: text} for text in texts]}
-    theirs = official.kubectl(dump_yaml(object_))
+def test_dumped_yaml_means_the_same_to_kubectl(binaries: Binaries) -> None:
+    strings = [*generate_scalars(400), "a\n", "a\n\n", " a", "a ", "\ta", "---", "# a", "a: ", "\ufeffa", "a\r\nb"]
+    object_ = {**parse_single_document(OBJECT, "x"), "texts": strings, "keys": [{text: text} for text in strings]}
+    theirs = binaries.kubectl(dump_yaml(object_))
     assert (theirs["texts"], theirs["keys"]) == (object_["texts"], object_["keys"])
 
 
@@ -403,30 +421,30 @@ AMBIGUOUS = [
 
 
 @pytest.mark.case("B09")
-def test_strings_in_json_kustomization_stay_strings(official: Programs) -> None:
+def test_strings_in_json_kustomization_stay_strings(binaries: Binaries) -> None:
     deployment = {
         "apiVersion": "apps/v1",
         "kind": "Deployment",
         "metadata": {"name": "web"},
         "spec": {"template": {"spec": {"containers": [{"name": "web", "image": "web:1"}]}}},
     }
-    texts = {f"key-{number}": text for number, text in enumerate(AMBIGUOUS)}
-    output = official.kustomize(
+    strings = {f"key-{number}": text for number, text in enumerate(AMBIGUOUS)}
+    output = binaries.kustomize(
         json.dumps(deployment),
         namespace="01234",
         images=[{"name": "web", "newTag": "706798e8"}],
         labels=[{"pairs": {"build": "0123"}}],
-        commonAnnotations={"on": "on", **texts},
+        commonAnnotations={"on": "on", **strings},
     )
-    (document,) = read_documents(output, "x")
-    for made in (document.value, official.kubectl(output)):
-        assert made["metadata"]["namespace"] == "01234"
-        assert made["metadata"]["labels"]["build"] == "0123"
-        assert made["metadata"]["annotations"] == {"on": "on", **texts}
-        assert made["spec"]["template"]["spec"]["containers"][0]["image"] == "web:706798e8"
+    (document,) = parse_documents(output, "x")
+    for manifest in (document.value, binaries.kubectl(output)):
+        assert manifest["metadata"]["namespace"] == "01234"
+        assert manifest["metadata"]["labels"]["build"] == "0123"
+        assert manifest["metadata"]["annotations"] == {"on": "on", **strings}
+        assert manifest["spec"]["template"]["spec"]["containers"][0]["image"] == "web:706798e8"
 
 
 @pytest.mark.case("B09")
-def test_strings_in_json_values_stay_strings(official: Programs) -> None:
+def test_strings_in_json_values_stay_strings(binaries: Binaries) -> None:
     values = {"texts": AMBIGUOUS, "keys": [{text: text} for text in AMBIGUOUS]}
-    assert official.helm(json.dumps(values)) == values
+    assert binaries.helm(json.dumps(values)) == values

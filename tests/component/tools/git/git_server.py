@@ -1,4 +1,4 @@
-"""A loopback HTTP server for ``git http-backend``."""
+"""A loopback HTTP server for `git http-backend`."""
 
 from __future__ import annotations
 
@@ -11,48 +11,50 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests.component.gitops import IDENTITY
-from tests.support.loopback import Exchange, Loopback
+from tests.support.loopback import Exchange, LoopbackServer
 
 
-class GitServer(Loopback):
-    """Serve the repositories below ``folder`` and record the requests.
+class GitServer(LoopbackServer):
+    """Serve the repositories under `directory` and record the requests.
 
     Args:
-        login: The ``name:password`` that every request must send.
+        credentials: The `name:password` that every request must send.
         redirect: A URL to which all paths are redirected.
     """
 
-    def __init__(self, folder: Path, login: str = "", redirect: str = "", tls: ssl.SSLContext | None = None) -> None:
-        self.folder = folder
-        self.login = login
+    def __init__(
+        self, directory: Path, credentials: str = "", redirect: str = "", tls: ssl.SSLContext | None = None
+    ) -> None:
+        self.directory = directory
+        self.credentials = credentials
         self.redirect = redirect
         self.before_fetch: Callable[[], None] = lambda: None
         self.fetches = 0
         self.authorizations: list[str] = []
-        super().__init__(self._answer, tls)
+        super().__init__(self._handle, tls)
 
-    def _answer(self, request: Exchange) -> None:
-        body = request.content()
+    def _handle(self, request: Exchange) -> None:
+        body = request.read_body()
         path, _, query = request.path.partition("?")
         authorization = request.headers.get("Authorization", "")
         self.authorizations.append(authorization)
         if self.redirect:
             request.reply(302, headers={"Location": f"{self.redirect}{request.path}"})
             return
-        if self.login and authorization != f"Basic {base64.b64encode(self.login.encode()).decode()}":
+        if self.credentials and authorization != f"Basic {base64.b64encode(self.credentials.encode()).decode()}":
             # Real servers sometimes echo credentials.
-            told = f"you sent Authorization: {authorization}".encode()
-            request.reply(401, told, headers={"WWW-Authenticate": 'Basic realm="git"'})
+            echo = f"you sent Authorization: {authorization}".encode()
+            request.reply(401, echo, headers={"WWW-Authenticate": 'Basic realm="git"'})
             return
-        plain = gzip.decompress(body) if request.headers.get("Content-Encoding") == "gzip" else body
+        payload = gzip.decompress(body) if request.headers.get("Content-Encoding") == "gzip" else body
         # Count fetches in protocol versions 2 and 0, but not requests that only list refs.
-        if b"command=fetch" in plain or b"want " in plain[:16]:
+        if b"command=fetch" in payload or b"want " in payload[:16]:
             self.fetches += 1
             self.before_fetch()
         environment = {
             **os.environ,
             **IDENTITY,
-            "GIT_PROJECT_ROOT": str(self.folder),
+            "GIT_PROJECT_ROOT": str(self.directory),
             "GIT_HTTP_EXPORT_ALL": "1",
             "PATH_INFO": path,
             "QUERY_STRING": query,
@@ -60,7 +62,9 @@ class GitServer(Loopback):
             "CONTENT_TYPE": request.headers.get("Content-Type", ""),
             "GIT_PROTOCOL": request.headers.get("Git-Protocol", ""),
         }
-        result = subprocess.run(["git", "http-backend"], input=plain, env=environment, capture_output=True, check=False)
+        result = subprocess.run(
+            ["git", "http-backend"], input=payload, env=environment, capture_output=True, check=False
+        )
         head, _, content = result.stdout.partition(b"\r\n\r\n")
         headers = dict(line.split(": ", 1) for line in head.decode().split("\r\n"))
         request.reply(int(headers.pop("Status", "200").split()[0]), content, headers=headers)

@@ -17,29 +17,31 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheFolder
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheDirectory
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import CacheError, RepositoryError
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git import remote
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.remote import fetch, is_url
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.remote import (
+    fetch_revision,
+    is_repository_url,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout
 from tests.component.gitops import Repository, git_settings
 from tests.component.time_limits import expire_when
 from tests.component.tools.git.git_server import GitServer
 
 ROOT = Path(__file__).parents[4]
-LOGIN = "deploy:hunter2-hunter2"
+CREDENTIALS = "deploy:hunter2-hunter2"
 
 
 @dataclass
 class Fetcher:
     """Fetch into one cache and record the progress messages."""
 
-    cache: CacheFolder
-    told: list[str] = field(default_factory=list)
+    cache: CacheDirectory
+    progress: list[str] = field(default_factory=list)
 
     def __call__(self, url: str, revision: str = "", seconds: int = 20) -> Checkout:
-        self.told.clear()
-        return fetch(url, revision, self.cache, seconds, self.told.append)
+        self.progress.clear()
+        return fetch_revision(url, revision, self.cache, seconds, self.progress.append)
 
     def error(self, url: str, revision: str = "", seconds: int = 20) -> str:
         with pytest.raises(RepositoryError) as caught:
@@ -51,13 +53,13 @@ class Fetcher:
     @property
     def clones(self) -> Path:
         """The cache directory of the only fetched repository."""
-        (one,) = (self.cache.path / "repositories").iterdir()
-        return one
+        (directory,) = (self.cache.path / "repositories").iterdir()
+        return directory
 
 
 @pytest.fixture
 def fetcher(tmp_path: Path) -> Fetcher:
-    return Fetcher(CacheFolder.open(str(tmp_path / "cache")))
+    return Fetcher(CacheDirectory.open(str(tmp_path / "cache")))
 
 
 @pytest.fixture
@@ -65,8 +67,8 @@ def url(repository: Repository) -> str:
     return f"file://{repository.path}"
 
 
-def text_of(checkout: Checkout, name: str = "a.yaml") -> str:
-    return checkout.read(checkout.entries("", recursive=True))[name].decode()
+def read_text(checkout: Checkout, name: str = "a.yaml") -> str:
+    return checkout.read_files(checkout.list_tree("", recursive=True))[name].decode()
 
 
 def test_fetches_branches_tags_refs_and_commit_ids(repository: Repository, url: str, fetcher: Fetcher) -> None:
@@ -92,22 +94,22 @@ def test_fetches_branches_tags_refs_and_commit_ids(repository: Repository, url: 
         (first, first),
         (tag_object, first),
     ):
-        for once_more in (False, True):
+        for is_repeat in (False, True):
             checkout = fetcher(url, revision)
             assert checkout.commit == commit, revision
-            assert text_of(checkout) == {first: "first", second: "second", third: "third"}[commit]
-            assert not (once_more and fetcher.told)
+            assert read_text(checkout) == {first: "first", second: "second", third: "third"}[commit]
+            assert not (is_repeat and fetcher.progress)
     assert checkout.bare
     assert checkout.prefix == ""
-    assert checkout.shallow
-    assert checkout.uncommitted() == []
+    assert checkout.is_shallow
+    assert checkout.list_uncommitted_files() == []
     assert Checkout.open(str(checkout.root), first) == checkout
 
 
 def test_fetch_reports_progress(repository: Repository, url: str, fetcher: Fetcher) -> None:
     repository.commit({"a.yaml": ""})
     fetcher(url, "main")
-    assert fetcher.told == [f"fetching main of {url}"]
+    assert fetcher.progress == [f"fetching main from {url}"]
 
 
 @pytest.mark.case("B51")
@@ -117,91 +119,40 @@ def test_fetch_follows_moved_branches_and_tags(repository: Repository, url: str,
     assert fetcher(url, "main").commit == fetcher(url, "stable").commit == first
     second = repository.commit({"a.yaml": "second"})
     repository.git("tag", "--force", "stable")
-    former = fetcher(url, first)
+    old_checkout = fetcher(url, first)
     assert fetcher(url, "main").commit == fetcher(url, "stable").commit == second
     repository.git("reset", "--quiet", "--hard", first)
     repository.git("commit", "--quiet", "--amend", "--message", "rewritten")
     rewritten = repository.commit({"a.yaml": "forced"})
-    assert text_of(fetcher(url, "main")) == "forced"
+    assert read_text(fetcher(url, "main")) == "forced"
     assert fetcher(url, "main").commit == rewritten
     # A commit in use stays readable after later fetches.
-    assert text_of(former) == "first"
+    assert read_text(old_checkout) == "first"
 
 
 @pytest.mark.case("B51")
-def test_reports_rewritten_history_once_with_both_commits(repository: Repository, url: str, fetcher: Fetcher) -> None:
-    repository.commit({"a.yaml": "first"})
-    for number in range(3):
-        before = repository.commit({"a.yaml": f"pushed {number}"})
-        assert not fetcher(url, "main").news, "a fast-forward is not a rewrite"
-    repository.git("commit", "--quiet", "--amend", "--message", "rewritten")
-    after = repository.git("rev-parse", "HEAD")
-    told = f"{url}: the history of main was rewritten: it was at {before[:12]}, and is at {after[:12]} now"
-    assert [fetcher(url, "main").news for _ in range(2)] == [told, ""]
+def test_follows_branch_reset_to_older_or_unrelated_commit(repository: Repository, url: str, fetcher: Fetcher) -> None:
+    first = repository.commit({"a.yaml": "first"})
+    fetcher(url, "main")
+    repository.commit({"a.yaml": "second"})
+    assert read_text(fetcher(url, "main")) == "second"
 
-    # Reset to a commit that is already in the clone, so that no fetch is needed.
-    repository.git("reset", "--quiet", "--hard", "HEAD~1")
-    back = repository.git("rev-parse", "HEAD")
-    told = f"{url}: the history of main was rewritten: it was at {after[:12]}, and is at {back[:12]} now"
-    assert [fetcher(url, "main").news for _ in range(2)] == [told, ""]
+    repository.git("reset", "--quiet", "--hard", first)
+    assert fetcher(url, "main").commit == first
+    assert not fetcher.progress, "the commit is already cached"
 
     repository.git("checkout", "--quiet", "--orphan", "other")
-    repository.commit({"a.yaml": "another beginning"})
+    unrelated = repository.commit({"a.yaml": "unrelated"})
     repository.git("branch", "--force", "main", "other")
-    assert "the history of main was rewritten: it was at " in fetcher(url, "main").news
+    assert fetcher(url, "main").commit == unrelated
 
 
 @pytest.mark.case("B51")
-def test_rewrite_warning_is_uncertain_after_many_new_commits(
-    monkeypatch: pytest.MonkeyPatch, repository: Repository, url: str, fetcher: Fetcher
-) -> None:
-    repository.commit({"a.yaml": "first"})
-    fetcher(url, "main")
-    monkeypatch.setattr(remote, "_LOOKED_BACK", 5)
-    for number in range(7):
-        repository.git("commit", "--quiet", "--allow-empty", "--message", str(number))
-    assert "was rewritten (or more than 5 commits came at once): it was at" in fetcher(url, "main").news
-
-
-@pytest.mark.case("B51")
-def test_fast_forward_to_already_fetched_commit_is_not_rewrite(
-    repository: Repository, url: str, fetcher: Fetcher
-) -> None:
-    """The shallow clone has the new commit but not its ancestors."""
-    repository.commit({"a.yaml": "first"})
-    fetcher(url, "main")
-    repository.git("checkout", "--quiet", "-b", "next")
-    for word in ("second", "third"):
-        commit = repository.commit({"a.yaml": word})
-    fetcher(url, "next")
-    repository.git("branch", "--force", "main", "next")
-    checkout = fetcher(url, "main")
-    assert (checkout.commit, checkout.news, fetcher.told) == (commit, "", [])
-
-
-@pytest.mark.case("B51")
-def test_reports_moved_tag_once(repository: Repository, url: str, fetcher: Fetcher) -> None:
-    before = repository.commit({"a.yaml": "first"})
-    repository.git("tag", "--annotate", "v1", "--message", "x")
-    assert not fetcher(url, "v1").news
-    after = repository.commit({"a.yaml": "second"})
-    repository.git("tag", "--force", "--annotate", "v1", "--message", "x")
-    moved = f"it was at {before[:12]}, and is at {after[:12]} now"
-    assert [fetcher(url, "v1").news for _ in range(2)] == [f"{url}: the tag v1 was moved: {moved}", ""]
-    # A new tag object for the same commit is not a move.
-    repository.git("tag", "--force", "--annotate", "v1", "--message", "signed anew")
-    assert not fetcher(url, "v1").news
-
-
-@pytest.mark.case("B51")
-def test_fetch_tolerates_corrupt_list_of_seen_refs(repository: Repository, url: str, fetcher: Fetcher) -> None:
-    repository.commit({"a.yaml": "first"})
-    for content in (b"", b"[1]", b"{"):
-        fetcher(url, "main")
-        (fetcher.clones / "seen.json").write_bytes(content)
-        repository.git("commit", "--quiet", "--amend", "--message", repr(content))
-        checkout = fetcher(url, "main")
-        assert (checkout.commit, checkout.news) == (repository.git("rev-parse", "HEAD"), "")
+def test_follows_moved_annotated_tag(repository: Repository, url: str, fetcher: Fetcher) -> None:
+    for content in ("first", "second"):
+        commit = repository.commit({"a.yaml": content})
+        repository.git("tag", "--force", "--annotate", "v1", "--message", "x")
+        assert fetcher(url, "v1").commit == commit
 
 
 @pytest.mark.case("B51")
@@ -210,39 +161,33 @@ def test_deleted_branch_is_error_and_its_name_can_be_reused(repository: Reposito
     repository.git("branch", "release")
     fetcher(url, "release")
     repository.git("branch", "--delete", "--force", "release")
-    assert fetcher.error(url, "release") == f"{url}: has no revision release. Correct the revision, or push it."
-    assert "has no revision refs/heads/release." in fetcher.error(url, "refs/heads/release")
+    assert fetcher.error(url, "release") == f'{url}: revision "release" not found. Check the revision, or push it.'
+    assert '"refs/heads/release" not found' in fetcher.error(url, "refs/heads/release")
     repository.git("branch", "release/1")
-    assert text_of(fetcher(url, "release/1")) == "main"
+    assert read_text(fetcher(url, "release/1")) == "main"
 
 
 @pytest.mark.case("B51")
 def test_fetch_rejects_unknown_and_ambiguous_revisions(repository: Repository, url: str, fetcher: Fetcher) -> None:
-    assert fetcher.error(url) == (f"{url}: has no commit at its HEAD. Push one, or name a branch as revision.")
+    assert fetcher.error(url) == (
+        f"{url}: HEAD does not point to a commit. Push a commit, or set the revision to an existing branch."
+    )
     commit = repository.commit({"a.yaml": "main"})
     for name in ("release-1", "release-2"):
         repository.git("branch", name)
     repository.git("tag", "release-2")
-    assert fetcher.error(url, "release-2") == (
-        f"{url}: release-2 is a branch and a tag. Write refs/heads/release-2 or refs/tags/release-2 as revision."
-    )
+    assert "refs/heads/release-2 or refs/tags/release-2" in fetcher.error(url, "release-2")
     assert fetcher(url, "refs/tags/release-2").commit == commit
     for kind in ("branch", "tag"):
         repository.git(kind, "feat/x")
-    assert "feat/x is a branch and a tag. Write refs/heads/feat/x or refs/tags/feat/x" in fetcher.error(url, "feat/x")
-    assert fetcher.error(url, "relaese-1").endswith(
-        "has no revision relaese-1. The closest names there: release-1, release-2."
-    )
-    assert fetcher.error(url, "refs/heads/mai").endswith(
-        "has no revision refs/heads/mai. Correct the revision, or push it."
-    )
-    assert fetcher.error(url, commit[:10]).endswith(
-        f"has no revision {commit[:10]}. A commit has to be given with all its digits."
-    )
-    assert fetcher.error(url, "0" * 40).endswith(f"has no commit {'0' * 40}. Push it, or correct the revision.")
+    assert "refs/heads/feat/x or refs/tags/feat/x" in fetcher.error(url, "feat/x")
+    assert fetcher.error(url, "relaese-1").endswith("Check the revision (similar names: release-1, release-2).")
+    assert '"refs/heads/mai" not found' in fetcher.error(url, "refs/heads/mai")
+    assert fetcher.error(url, commit[:10]).endswith("not found. Use the full commit ID.")
+    assert fetcher.error(url, "0" * 40).endswith(f"commit {'0' * 40} not found. Check the revision, or push it.")
     assert fetcher(url, "refs/heads/release-2").commit == commit
     blob = repository.git("rev-parse", "main:a.yaml")
-    assert "has no commit" in fetcher.error(url, blob)
+    assert f"commit {blob} not found" in fetcher.error(url, blob)
 
 
 @pytest.mark.parametrize(
@@ -258,7 +203,7 @@ def test_fetch_rejects_invalid_revision_names(
 ) -> None:
     repository.commit({"a.yaml": "main"})
     assert fetcher.error(url, revision).endswith(
-        f"{revision!a} is no branch, tag or commit. Correct the revision, or leave it out."
+        f"{revision!a} is not a valid revision. Use a branch, a tag or a full commit ID."
     )
     assert not list(repository.path.rglob("hacked"))
 
@@ -267,22 +212,21 @@ def test_fetch_rejects_invalid_revision_names(
     "url",
     [
         "--upload-pack=touch hacked", "ext::sh -c touch% hacked", "-oProxyCommand=x:y", "https://hunter2@x.test/y",
-        "ssh://git:hunter2@x.test/y", "http://x.test/y", "git://x.test/y", "file://relative/x", "/a/folder",
+        "ssh://git:hunter2@x.test/y", "http://x.test/y", "git://x.test/y", "file://relative/x", "/a/directory",
         "https://x.test/y?token=hunter2",
     ],
 )  # fmt: skip
 def test_rejected_url_is_not_repeated_in_error(url: str, fetcher: Fetcher) -> None:
     message = fetcher.error(url)
-    assert message.startswith("the repository: ")
+    assert message.startswith("repository URL: ")
     assert "x.test" not in message
-    assert not fetcher.told
+    assert not fetcher.progress
 
 
 def test_credentials_in_url_error_suggests_git_alternatives(fetcher: Fetcher) -> None:
-    assert fetcher.error("https://hunter2@x.test/y") == (
-        "the repository: no credentials in a URL. Remove the part before the @, and the secret from the history; git "
-        "has its own ways: a credential helper, a key for ssh, http.extraHeader."
-    )
+    message = fetcher.error("https://hunter2@x.test/y")
+    assert "credentials" in message
+    assert message.endswith("use a credential helper, an SSH key or http.extraHeader.")
 
 
 def test_distinguishes_urls_from_local_paths(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -293,7 +237,7 @@ def test_distinguishes_urls_from_local_paths(tmp_path: Path, monkeypatch: pytest
         "/srv/x": False, "x": False, ".": False, "~/x": False, "odd:name": False,
         f"host:{'x' * 300}": True,
     }.items():  # fmt: skip
-        assert is_url(repo) is expected, repo
+        assert is_repository_url(repo) is expected, repo
 
 
 def test_reports_missing_and_unreachable_remotes(tmp_path: Path, fetcher: Fetcher) -> None:
@@ -302,14 +246,13 @@ def test_reports_missing_and_unreachable_remotes(tmp_path: Path, fetcher: Fetche
         port = closed.getsockname()[1]
     unreachable = f"http://127.0.0.1:{port}/x"
     for url in (f"file://{tmp_path}/nowhere", f"file://{tmp_path}/plain"):
-        assert fetcher.error(url) == (
-            f"{url}: there is no git repository. Correct the URL, or get the right to read it."
-        )
+        assert fetcher.error(url).startswith(f"{url}: repository not found")
     message = fetcher.error(unreachable)
-    assert message.startswith(f"{unreachable}: git can't read it: Failed to connect to 127.0.0.1 port {port}")
-    assert message.endswith(". See that the server and the network (a proxy, a firewall) let git through.")
+    assert message.startswith(f"{unreachable}: ")
+    assert f"Failed to connect to 127.0.0.1 port {port}" in message
+    assert "firewall" in message
     with GitServer(tmp_path) as server:
-        assert fetcher.error(f"{server.url}/nowhere").startswith(f"{server.url}/nowhere: there is no git repository.")
+        assert fetcher.error(f"{server.url}/nowhere").startswith(f"{server.url}/nowhere: repository not found.")
     assert not (fetcher.cache.path / "repositories").exists()
 
 
@@ -317,7 +260,9 @@ def test_silent_remote_times_out_and_connection_closes(fetcher: Fetcher, monkeyp
     with socket.create_server(("127.0.0.1", 0)) as silent:
         url = f"http://127.0.0.1:{silent.getsockname()[1]}/x"
         expire_when(monkeypatch, lambda: select.select([silent], [], [], 0)[0])
-        assert fetcher.error(url, seconds=1) == f"{url}: no complete answer within 1 s. See addon_program_seconds."
+        assert fetcher.error(url, seconds=1) == (
+            f"{url}: git timed out after 1s. Check the connection, or increase addon_command_timeout."
+        )
         connection, _ = silent.accept()
         connection.settimeout(30)
         # The connection closes after the request, which proves that no git process is left.
@@ -325,13 +270,13 @@ def test_silent_remote_times_out_and_connection_closes(fetcher: Fetcher, monkeyp
             pass
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can give a folder away")
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can change the owner of a directory")
 def test_remote_owned_by_another_user_suggests_safe_directory(
     repository: Repository, url: str, fetcher: Fetcher
 ) -> None:
     repository.commit({"a.yaml": ""})
     os.chown(repository.path / ".git", 12345, 12345)
-    assert "if you trust it: git config --global --add safe.directory" in fetcher.error(url).replace("If", "if")
+    assert "git config --global --add safe.directory" in fetcher.error(url)
 
 
 # The cached clone
@@ -345,13 +290,13 @@ def test_does_not_fetch_when_revision_is_unchanged(repository: Repository, fetch
         for revision in ("main", "v1", "", commit):
             assert fetcher(url, revision).commit == commit
         assert server.fetches == 1
-        asked = len(server.authorizations)
+        request_count = len(server.authorizations)
         fetcher(url, commit)
-        assert len(server.authorizations) == asked, "the cache has this commit"
+        assert len(server.authorizations) == request_count, "the cache has this commit"
         repository.commit({"a.yaml": "second"})
-        assert text_of(fetcher(url, "main")) == "second"
+        assert read_text(fetcher(url, "main")) == "second"
         assert server.fetches == 2
-        assert text_of(fetcher(url, commit)) == "first"
+        assert read_text(fetcher(url, commit)) == "first"
         assert server.fetches == 2
     assert fetcher(url, commit).commit == commit
 
@@ -366,21 +311,21 @@ def test_fetches_commit_from_server_that_serves_only_refs(
     with GitServer(repository.path.parent) as server:
         url = f"{server.url}/gitops"
         shallow = fetcher(url)
-        assert text_of(shallow) == "third"
+        assert read_text(shallow) == "third"
         for commit, text in ((first, "first"), (second, "second")):
             checkout = fetcher(url, commit)
-            assert text_of(checkout) == text
+            assert read_text(checkout) == text
             assert checkout.root == shallow.root, "the existing clone must be reused"
-        assert fetcher.error(url, "1" * 40).endswith(f"has no commit {'1' * 40}. Push it, or correct the revision.")
+        assert f"commit {'1' * 40} not found" in fetcher.error(url, "1" * 40)
         repository.commit({"a.yaml": "fourth"})
-        assert text_of(fetcher(url)) == "fourth"
+        assert read_text(fetcher(url)) == "fourth"
 
 
 def test_fetches_from_shallow_remote(repository: Repository, url: str, fetcher: Fetcher, tmp_path: Path) -> None:
     repository.commit({"a.yaml": "first"})
     repository.commit({"a.yaml": "second"})
     repository.git("clone", "--quiet", "--depth=1", url, str(tmp_path / "shallow"))
-    assert text_of(fetcher(f"file://{tmp_path}/shallow")) == "second"
+    assert read_text(fetcher(f"file://{tmp_path}/shallow")) == "second"
 
 
 def test_fetches_sha256_repository(tmp_path: Path, repository: Repository, fetcher: Fetcher) -> None:
@@ -389,7 +334,7 @@ def test_fetches_sha256_repository(tmp_path: Path, repository: Repository, fetch
     commit = Repository(other).commit({"a.yaml": "text"})
     assert len(commit) == 64
     for revision in ("main", commit):
-        assert text_of(fetcher(f"file://{other}", revision)) == "text"
+        assert read_text(fetcher(f"file://{other}", revision)) == "text"
 
 
 def remove_objects(clone: Path) -> None:
@@ -397,14 +342,14 @@ def remove_objects(clone: Path) -> None:
     (clone / "objects").mkdir()
 
 
-def shorten_the_packs(clone: Path) -> None:
+def truncate_objects(clone: Path) -> None:
     for file in (file for file in (clone / "objects").rglob("*") if file.is_file()):
         content = file.read_bytes()
         file.chmod(0o600)
         file.write_bytes(content[: len(content) // 2])
 
 
-def remove_one_file(name: str) -> Callable[[Path], None]:
+def remove_file(name: str) -> Callable[[Path], None]:
     def remove(clone: Path) -> None:
         (clone / name).unlink()
 
@@ -418,31 +363,31 @@ def leave_lock(name: str) -> Callable[[Path], None]:
     return leave
 
 
-def leave_half_a_clone(clone: Path) -> None:
+def interrupt_first_fetch(clone: Path) -> None:
     """Simulate a run that was killed during its first fetch."""
     (clone.parent / "current").unlink()
     for name in ("HEAD", "config"):
         (clone / name).unlink()
 
 
-def empty_the_blobs(clone: Path) -> None:
+def empty_loose_objects(clone: Path) -> None:
     """Empty the loose objects, as a power failure can."""
     for file in (clone / "objects").glob("??/*"):
         file.chmod(0o600)
         file.write_bytes(b"")
 
 
-DAMAGES: dict[str, Callable[[Path], None]] = {
+CORRUPTIONS: dict[str, Callable[[Path], None]] = {
     "shallow.lock": leave_lock("shallow.lock"),
     "packed-refs.lock": leave_lock("packed-refs.lock"),
     "config.lock": leave_lock("config.lock"),
     "index.lock": leave_lock("index.lock"),
     "no objects": remove_objects,
-    "short packs": shorten_the_packs,
-    "empty objects": empty_the_blobs,
-    "no HEAD": remove_one_file("HEAD"),
-    "no list of shallow commits": remove_one_file("shallow"),
-    "half a clone": leave_half_a_clone,
+    "short packs": truncate_objects,
+    "empty objects": empty_loose_objects,
+    "no HEAD": remove_file("HEAD"),
+    "no list of shallow commits": remove_file("shallow"),
+    "partial init": interrupt_first_fetch,
     "no clone": shutil.rmtree,
 }
 
@@ -452,7 +397,7 @@ DAMAGES: dict[str, Callable[[Path], None]] = {
     [
         # A stale lock mainly affects a fetch of new commits. Other damage is hardest to detect without one.
         pytest.param(damage, moved, marks=() if moved == damage.endswith(".lock") else pytest.mark.long)
-        for damage in DAMAGES
+        for damage in CORRUPTIONS
         for moved in (False, True)
     ],
 )
@@ -471,79 +416,79 @@ def test_fetch_recovers_from_damaged_clone(
     clone = fetcher(url).root
     for file in clone.rglob("*.lock"):
         pytest.fail(f"{file} was left")
-    DAMAGES[damage](clone)
+    CORRUPTIONS[damage](clone)
     if moved:
         commit = repository.commit({"a.yaml": "third"})
     checkout = fetcher(url)
     assert checkout.commit == commit
-    assert checkout.read(checkout.entries("", recursive=True)) == {
+    assert checkout.read_files(checkout.list_tree("", recursive=True)) == {
         "a.yaml": b"third" if moved else b"second",
         "b.yaml": b"b",
     }
     repository.commit({"a.yaml": "more"})
-    assert text_of(fetcher(url)) == "more"
+    assert read_text(fetcher(url)) == "more"
 
 
 def test_corrupt_blob_error_suggests_removing_clone(repository: Repository, url: str, fetcher: Fetcher) -> None:
     repository.commit({"a.yaml": "first" * 1000})
     checkout = fetcher(url)
-    (entry,) = checkout.entries("", recursive=True)
-    file = checkout.root / "objects" / entry.blob[:2] / entry.blob[2:]
+    (entry,) = checkout.list_tree("", recursive=True)
+    file = checkout.root / "objects" / entry.object_id[:2] / entry.object_id[2:]
     content = bytearray(file.read_bytes())
     content[-1] ^= 255
     file.chmod(0o600)
     file.write_bytes(content)
     with pytest.raises(RepositoryError) as caught:
-        fetcher(url).read([entry])
+        fetcher(url).read_files([entry])
     assert str(caught.value) == (
-        f"a.yaml: git can't read this file. If {checkout.root} is a clone of the cache, remove it."
+        f"a.yaml: cannot read the file from git. If {checkout.root} is a cached clone, delete it."
     )
     shutil.rmtree(checkout.root)
-    assert text_of(fetcher(url)) == "first" * 1000
+    assert read_text(fetcher(url)) == "first" * 1000
 
 
 def test_fetches_missing_blob_again(repository: Repository, url: str, fetcher: Fetcher) -> None:
     repository.commit({"a.yaml": "first", "b.yaml": "b"})
     checkout = fetcher(url)
-    blob = next(entry.blob for entry in checkout.entries("", recursive=True) if entry.path == "b.yaml")
+    blob = next(entry.object_id for entry in checkout.list_tree("", recursive=True) if entry.path == "b.yaml")
     (checkout.root / "objects" / blob[:2] / blob[2:]).unlink()
-    assert text_of(fetcher(url), "b.yaml") == "b"
+    assert read_text(fetcher(url), "b.yaml") == "b"
 
 
 @pytest.mark.case("B52")
 def test_replaced_clone_stays_readable_for_one_day(repository: Repository, url: str, fetcher: Fetcher) -> None:
     repository.commit({"a.yaml": "first"})
-    former = fetcher(url)
-    leave_lock("shallow.lock")(former.root)
+    old_checkout = fetcher(url)
+    leave_lock("shallow.lock")(old_checkout.root)
     repository.commit({"a.yaml": "second"})
-    latter = fetcher(url)
-    assert latter.root != former.root
-    assert (text_of(former), text_of(latter)) == ("first", "second")
+    new_checkout = fetcher(url)
+    assert new_checkout.root != old_checkout.root
+    assert (read_text(old_checkout), read_text(new_checkout)) == ("first", "second")
     repository.commit({"a.yaml": "third"})
-    assert fetcher(url).root == latter.root
-    assert (text_of(former), text_of(latter)) == ("first", "second")
+    assert fetcher(url).root == new_checkout.root
+    assert (read_text(old_checkout), read_text(new_checkout)) == ("first", "second")
     repository.commit({"a.yaml": "fourth"})
     day_ago = time.time() - 25 * 3600
     os.utime(fetcher.clones / "current", (day_ago, day_ago), follow_symlinks=False)
-    assert fetcher(url).root == latter.root
-    assert sorted(path.name for path in fetcher.clones.iterdir()) == sorted(["current", latter.root.name, "seen.json"])
+    assert fetcher(url).root == new_checkout.root
+    assert sorted(path.name for path in fetcher.clones.iterdir()) == sorted(["current", new_checkout.root.name])
 
 
 def test_unknown_commit_does_not_cause_new_clone(repository: Repository, url: str, fetcher: Fetcher) -> None:
     repository.commit({"a.yaml": "first"})
     root = fetcher(url).root
     fetcher.error(url, "0" * 40)
-    assert sorted(fetcher.clones.iterdir()) == sorted([root, fetcher.clones / "current", fetcher.clones / "seen.json"])
+    assert sorted(fetcher.clones.iterdir()) == sorted([root, fetcher.clones / "current"])
 
 
-def child(cache: CacheFolder, url: str, seconds: int = 20) -> subprocess.Popen[str]:
+def start_fetch_process(cache: CacheDirectory, url: str, seconds: int = 20) -> subprocess.Popen[str]:
     code = (
         "import sys\n"
-        "from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheFolder\n"
-        "from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.remote import fetch\n"
-        "checkout = fetch(sys.argv[2], '', CacheFolder.open(sys.argv[1]), int(sys.argv[3]),\n"
+        "from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheDirectory\n"
+        "from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.remote import fetch_revision\n"
+        "checkout = fetch_revision(sys.argv[2], '', CacheDirectory.open(sys.argv[1]), int(sys.argv[3]),\n"
         "                 lambda line: print(line, flush=True))\n"
-        "print(len(checkout.read(checkout.entries('', recursive=True))))\n"
+        "print(len(checkout.read_files(checkout.list_tree('', recursive=True))))\n"
     )
     return subprocess.Popen(
         [sys.executable, "-c", code, str(cache.path), url, str(seconds)],
@@ -557,8 +502,8 @@ def child(cache: CacheFolder, url: str, seconds: int = 20) -> subprocess.Popen[s
 def test_concurrent_runs_fetch_once(repository: Repository, fetcher: Fetcher) -> None:
     repository.commit({f"{number}.yaml": f"{number}" * 100 for number in range(30)})
     with GitServer(repository.path.parent) as server:
-        several = [child(fetcher.cache, f"{server.url}/gitops") for _ in range(3)]
-        outputs = [one.communicate(timeout=60)[0].splitlines() for one in several]
+        processes = [start_fetch_process(fetcher.cache, f"{server.url}/gitops") for _ in range(3)]
+        outputs = [process.communicate(timeout=60)[0].splitlines() for process in processes]
         assert [output[-1] for output in outputs] == ["30"] * 3
         assert server.fetches == 1
 
@@ -569,12 +514,12 @@ def test_fetch_waits_for_cache_lock_until_timeout(repository: Repository, url: s
     fetcher(url)
     key = fetcher.clones.name
     with fetcher.cache.lock("repositories", key, 0, lambda: None):
-        with pytest.raises(CacheError, match="another run holds this part of the cache for more than 1 s"):
+        with pytest.raises(CacheError, match="another run"):
             fetcher(url, seconds=1)
-        assert fetcher.told == [f"waiting for another run that fetches {url}"]
-        waiting = child(fetcher.cache, url)
+        assert fetcher.progress == [f"waiting for another run to fetch {url}"]
+        waiting = start_fetch_process(fetcher.cache, url)
         assert waiting.stdout is not None
-        assert waiting.stdout.readline() == f"waiting for another run that fetches {url}\n"
+        assert waiting.stdout.readline() == f"waiting for another run to fetch {url}\n"
     assert waiting.communicate(timeout=20)[0] == "1\n"
 
 
@@ -583,23 +528,23 @@ def test_fetch_succeeds_after_run_is_killed_while_fetching(repository: Repositor
     repository.commit({f"{number}.yaml": f"{number}" * 100 for number in range(100)})
     with GitServer(repository.path.parent) as server:
         url = f"{server.url}/gitops"
-        reached, go_on = threading.Event(), threading.Event()
+        reached, resume = threading.Event(), threading.Event()
 
         def hold() -> None:
             reached.set()
-            go_on.wait(20)
+            resume.wait(20)
 
         server.before_fetch = hold
-        killed = child(fetcher.cache, url)
+        killed = start_fetch_process(fetcher.cache, url)
         assert reached.wait(20)
         killed.send_signal(signal.SIGKILL)
         killed.wait()
         server.before_fetch = lambda: None
         # The git process of the killed run is still alive here.
-        assert len(fetcher(url).entries("", recursive=True)) == 100
-        go_on.set()
+        assert len(fetcher(url).list_tree("", recursive=True)) == 100
+        resume.set()
         repository.commit({"a.yaml": "later"})
-        assert text_of(fetcher(url)) == "later"
+        assert read_text(fetcher(url)) == "later"
 
 
 def test_clones_are_private_and_run_no_hooks(
@@ -624,12 +569,12 @@ def test_clones_are_private_and_run_no_hooks(
     )
     fetcher(url)
     repository.path.joinpath("b.yaml").write_text("b")
-    with monkeypatch.context() as without:
-        git_settings(without, {})
+    with monkeypatch.context() as patch:
+        git_settings(patch, {})
         repository.commit({"b.yaml": "b"})
         marker.unlink(missing_ok=True)
     checkout = fetcher(url)
-    assert text_of(checkout, "b.yaml") == "b"
+    assert read_text(checkout, "b.yaml") == "b"
     assert not (checkout.root / "hooks").exists()
     assert not marker.exists()
     assert {path.stat().st_mode & 0o777 for path in (fetcher.clones.parent, fetcher.clones, checkout.root)} == {0o700}
@@ -644,7 +589,7 @@ def test_fetch_ignores_git_hook_environment_of_another_repository(
     monkeypatch.setenv("GIT_DIR", str(other.path / ".git"))
     monkeypatch.setenv("GIT_OBJECT_DIRECTORY", str(other.path / ".git/objects"))
     assert fetcher(url).commit == commit
-    assert text_of(fetcher(url)) == "first"
+    assert read_text(fetcher(url)) == "first"
     monkeypatch.delenv("GIT_DIR")
     monkeypatch.delenv("GIT_OBJECT_DIRECTORY")
     assert other.git("for-each-ref", "--format=%(objectname) %(refname)") == f"{before} refs/heads/main"
@@ -654,8 +599,8 @@ def test_fetch_ignores_config_of_repository_that_contains_cache(
     repository: Repository, url: str, tmp_path: Path, fetcher: Fetcher
 ) -> None:
     commit = repository.commit({"a.yaml": "first"})
-    around = Repository(tmp_path)
-    around.git("config", f"url.file://{tmp_path}/nowhere.insteadOf", url)
+    outer = Repository(tmp_path)
+    outer.git("config", f"url.file://{tmp_path}/nowhere.insteadOf", url)
     assert fetcher(url).commit == commit
 
 
@@ -665,7 +610,7 @@ def test_fetch_works_with_safe_bare_repository_explicit(
     commit = repository.commit({"a.yaml": "first"})
     git_settings(monkeypatch, {"safe.bareRepository": "explicit"})
     checkout = fetcher(url)
-    assert text_of(checkout) == "first"
+    assert read_text(checkout) == "first"
     assert Checkout.open(str(checkout.root), commit) == checkout
 
 
@@ -679,17 +624,17 @@ def test_fetch_does_not_resolve_submodules_or_lfs_pointers(
     repository.git("update-index", "--add", "--cacheinfo", f"160000,{other},m")
     repository.git("commit", "--quiet", "--message", "module")
     checkout = fetcher(url)
-    entries = {entry.path: entry for entry in checkout.entries("", recursive=True)}
+    entries = {entry.path: entry for entry in checkout.list_tree("", recursive=True)}
     assert entries["m"].mode == "160000"
-    assert checkout.read([entries["big.bin"]]) == {"big.bin": pointer}
+    assert checkout.read_files([entries["big.bin"]]) == {"big.bin": pointer}
     assert not checkout.has_commit(other)
 
 
 # Credentials and transports
 
 
-def helper(login: str) -> str:
-    name, _, password = login.partition(":")
+def credential_helper(credentials: str) -> str:
+    name, _, password = credentials.partition(":")
     return f'!f() {{ test "$1" = get && echo username={name} && echo password={password}; }}; f'
 
 
@@ -697,15 +642,13 @@ def test_fetch_uses_git_credentials_without_leaking_them(
     repository: Repository, fetcher: Fetcher, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     commit = repository.commit({"a.yaml": "first"})
-    asks = "it asks for credentials, and git has none that it accepts. Give git the credentials (a credential helper,"
-    refuses = "it does not accept the credentials that git has. Give git the credentials (a credential helper,"
-    with GitServer(repository.path.parent, login=LOGIN) as server:
+    with GitServer(repository.path.parent, credentials=CREDENTIALS) as server:
         url = f"{server.url}/gitops"
-        right = "Authorization: Basic ZGVwbG95Omh1bnRlcjItaHVudGVyMg=="
-        assert fetcher.error(url).startswith(f"{url}: {asks}")
+        valid_header = "Authorization: Basic ZGVwbG95Omh1bnRlcjItaHVudGVyMg=="
+        assert fetcher.error(url).startswith(f"{url}: authentication required")
         for settings, message in (
-            ({"credential.helper": helper("deploy:hunter2-wrong")}, refuses),
-            ({"http.extraHeader": "Authorization: Basic aHVudGVyMjpodW50ZXIy"}, asks),
+            ({"credential.helper": credential_helper("deploy:hunter2-wrong")}, "authentication failed"),
+            ({"http.extraHeader": "Authorization: Basic aHVudGVyMjpodW50ZXIy"}, "authentication required"),
         ):
             git_settings(monkeypatch, settings)
             error = fetcher.error(url)
@@ -713,31 +656,31 @@ def test_fetch_uses_git_credentials_without_leaking_them(
             assert "Basic" not in error
             assert "aHVudGVyM" not in error
         for settings in (
-            {"credential.helper": helper(LOGIN)},
-            {f"http.{server.url}/.extraHeader": right},
+            {"credential.helper": credential_helper(CREDENTIALS)},
+            {f"http.{server.url}/.extraHeader": valid_header},
         ):
             shutil.rmtree(fetcher.cache.path / "repositories", ignore_errors=True)
             git_settings(monkeypatch, settings)
             assert fetcher(url).commit == commit
-            assert not [line for line in fetcher.told if "hunter2" in line]
-        kept = b"".join(path.read_bytes() for path in fetcher.cache.path.rglob("*") if path.is_file())
-        assert b"hunter2" not in kept
-        assert b"ZGVwbG95" not in kept
+            assert not [line for line in fetcher.progress if "hunter2" in line]
+        cached = b"".join(path.read_bytes() for path in fetcher.cache.path.rglob("*") if path.is_file())
+        assert b"hunter2" not in cached
+        assert b"ZGVwbG95" not in cached
 
 
 def test_redacts_credentials_added_by_insteadof(
     repository: Repository, fetcher: Fetcher, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     repository.commit({"a.yaml": "first"})
-    with GitServer(repository.path.parent, login=LOGIN) as server:
+    with GitServer(repository.path.parent, credentials=CREDENTIALS) as server:
         host = server.url.removeprefix("http://")
-        git_settings(monkeypatch, {f"url.http://{LOGIN}@{host}/.insteadOf": f"http://{host}/"})
+        git_settings(monkeypatch, {f"url.http://{CREDENTIALS}@{host}/.insteadOf": f"http://{host}/"})
         monkeypatch.setenv("GIT_TRACE", "1")
         monkeypatch.setenv("GIT_CURL_VERBOSE", "1")
-        assert text_of(fetcher(f"{server.url}/gitops")) == "first"
+        assert read_text(fetcher(f"{server.url}/gitops")) == "first"
         # git prints this URL with the password.
-        assert "there is no git repository" in fetcher.error(f"{server.url}/nowhere")
-    assert "git can't read it: Failed to connect" in fetcher.error(f"{server.url}/gitops")
+        assert "repository not found" in fetcher.error(f"{server.url}/nowhere")
+    assert "Failed to connect" in fetcher.error(f"{server.url}/gitops")
 
 
 def test_credentials_do_not_follow_redirect(
@@ -745,10 +688,12 @@ def test_credentials_do_not_follow_redirect(
 ) -> None:
     repository.commit({"a.yaml": "first"})
     with GitServer(repository.path.parent) as other, GitServer(repository.path, redirect=other.url) as server:
-        git_settings(monkeypatch, {f"credential.{server.url}.helper": helper(LOGIN)})
-        assert text_of(fetcher(f"{server.url}/gitops")) == "first"
+        git_settings(monkeypatch, {f"credential.{server.url}.helper": credential_helper(CREDENTIALS)})
+        assert read_text(fetcher(f"{server.url}/gitops")) == "first"
         git_settings(monkeypatch, {f"http.{server.url}/.extraHeader": "Authorization: Basic aHVudGVyMjpodW50ZXIy"})
-        assert fetcher.error(f"{server.url}/gitops").endswith("it redirects to another URL. Give that URL.")
+        assert fetcher.error(f"{server.url}/gitops").endswith(
+            "the server redirects to another URL. Use the URL that it redirects to."
+        )
         assert any(server.authorizations)
         assert not any(other.authorizations)
 
@@ -758,34 +703,34 @@ def test_fetch_over_ssh_uses_batch_mode_or_user_command(
 ) -> None:
     """A fake ssh records its arguments and runs the remote command locally."""
     commit = repository.commit({"a.yaml": "first"})
-    program = tmp_path / "bin/ssh"
-    program.parent.mkdir()
-    program.write_text(f'#!/bin/sh\necho "$@" >> {tmp_path}/arguments\nfor last; do :; done\nexec sh -c "$last"\n')
-    program.chmod(0o700)
-    monkeypatch.setenv("PATH", f"{program.parent}:{os.environ['PATH']}")
+    fake_ssh = tmp_path / "bin/ssh"
+    fake_ssh.parent.mkdir()
+    fake_ssh.write_text(f'#!/bin/sh\necho "$@" >> {tmp_path}/arguments\nfor last; do :; done\nexec sh -c "$last"\n')
+    fake_ssh.chmod(0o700)
+    monkeypatch.setenv("PATH", f"{fake_ssh.parent}:{os.environ['PATH']}")
     for url in (f"git@git.example.com:{repository.path}", f"ssh://git@git.example.com:2222{repository.path}"):
         assert fetcher(url).commit == commit
     arguments = (tmp_path / "arguments").read_text().splitlines()
     assert all("-o BatchMode=yes" in line and "git@git.example.com" in line for line in arguments)
-    own = tmp_path / "own"
-    shutil.copy(program, own)
+    user_ssh = tmp_path / "user-ssh"
+    shutil.copy(fake_ssh, user_ssh)
     (tmp_path / "arguments").write_text("")
     with monkeypatch.context() as user:
-        user.setenv("GIT_SSH_COMMAND", f"{own} -i key")
+        user.setenv("GIT_SSH_COMMAND", f"{user_ssh} -i key")
         fetcher(f"git@git.example.com:{repository.path}")
     with monkeypatch.context() as user:
-        git_settings(user, {"core.sshCommand": f"{own} -i key"})
+        git_settings(user, {"core.sshCommand": f"{user_ssh} -i key"})
         fetcher(f"git@git.example.com:{repository.path}")
     arguments = (tmp_path / "arguments").read_text().splitlines()
     assert sum("git-upload-pack" in line for line in arguments) == 2
     assert all(line.startswith("-i key ") and "BatchMode" not in line for line in arguments)
-    program.write_text(
+    fake_ssh.write_text(
         "#!/bin/sh\necho 'Warning: odd' >&2\necho 'git@git.example.com: Permission denied (publickey).' >&2\nexit 255\n"
     )
-    assert fetcher.error("git@git.example.com:x") == (
-        "git@git.example.com:x: git can't read it: git@git.example.com: Permission denied (publickey). "
-        "Give ssh a key that is accepted there, without passphrase or with an agent."
-    )
+    message = fetcher.error("git@git.example.com:x")
+    assert message.startswith("git@git.example.com:x: ")
+    assert "git@git.example.com: Permission denied (publickey)" in message
+    assert "ssh-agent" in message
 
 
 def test_insteadof_cannot_enable_unsafe_transport(

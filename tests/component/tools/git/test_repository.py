@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import RepositoryError
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.process import MIB, Limits
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.process import MIB, ProcessLimits
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git import repository as git
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout, run_git
 from tests.component.gitops import Repository
@@ -20,12 +20,12 @@ from tests.component.time_limits import expire_when
 FILES = {"addons/b.yaml": "b\n", "addons/a.yaml": "a\n", "web/app/x.yaml": "x\n", "web/y.yaml": ""}
 
 
-def paths(checkout: Checkout, folder: str, recursive: bool = True) -> list[str]:
-    return [entry.path for entry in checkout.entries(folder, recursive=recursive)]
+def paths(checkout: Checkout, directory: str, recursive: bool = True) -> list[str]:
+    return [entry.path for entry in checkout.list_tree(directory, recursive=recursive)]
 
 
 @pytest.mark.parametrize(
-    ("folder", "recursive", "found"),
+    ("directory", "recursive", "expected"),
     [
         ("addons", True, ["addons/a.yaml", "addons/b.yaml"]),
         ("web", True, ["web/app/x.yaml", "web/y.yaml"]),
@@ -37,9 +37,9 @@ def paths(checkout: Checkout, folder: str, recursive: bool = True) -> list[str]:
         ("", True, sorted(FILES)),
     ],
 )
-def test_lists_directory_entries(repository: Repository, folder: str, recursive: bool, found: list[str]) -> None:
+def test_lists_directory_entries(repository: Repository, directory: str, recursive: bool, expected: list[str]) -> None:
     repository.commit(FILES)
-    assert paths(Checkout.open(str(repository.path)), folder, recursive) == found
+    assert paths(Checkout.open(str(repository.path)), directory, recursive) == expected
 
 
 def test_paths_are_relative_to_checkout_subdirectory(repository: Repository) -> None:
@@ -48,9 +48,9 @@ def test_paths_are_relative_to_checkout_subdirectory(repository: Repository) -> 
     assert (checkout.root, checkout.prefix, checkout.commit) == (repository.path, "clusters/prod/", commit)
     assert paths(checkout, "addons") == ["addons/a.yaml", "addons/b.yaml"]
     assert paths(checkout, "", recursive=False) == ["addons", "web"]
-    assert checkout.tree_id("addons") == repository.git("rev-parse", "HEAD:clusters/prod/addons")
+    assert checkout.find_object_id("addons") == repository.git("rev-parse", "HEAD:clusters/prod/addons")
     repository.write({"clusters/prod/addons/new.yaml": "", "elsewhere.yaml": ""})
-    assert checkout.uncommitted() == ["addons/new.yaml"]
+    assert checkout.list_uncommitted_files() == ["addons/new.yaml"]
 
 
 def test_reads_commit_and_ignores_working_tree(repository: Repository) -> None:
@@ -65,8 +65,8 @@ def test_reads_commit_and_ignores_working_tree(repository: Repository) -> None:
     ):
         checkout = Checkout.open(str(repository.path), revision)
         assert checkout.commit == commit
-        assert checkout.read(checkout.entries("addons", recursive=True)) == expected
-    assert Checkout.open(str(repository.path)).uncommitted() == ["addons/a.yaml", "addons/c.yaml"]
+        assert checkout.read_files(checkout.list_tree("addons", recursive=True)) == expected
+    assert Checkout.open(str(repository.path)).list_uncommitted_files() == ["addons/a.yaml", "addons/c.yaml"]
 
 
 def test_reads_exact_blob_bytes(repository: Repository) -> None:
@@ -89,8 +89,8 @@ def test_reads_exact_blob_bytes(repository: Repository) -> None:
         repository.git("update-index", "--add", "--cacheinfo", f"100644,{blob},{name}")
     repository.git("commit", "--quiet", "--message", "files")
     checkout = Checkout.open(str(repository.path))
-    assert checkout.read(checkout.entries("f", recursive=True)) == files
-    assert checkout.read([]) == {}
+    assert checkout.read_files(checkout.list_tree("f", recursive=True)) == files
+    assert checkout.read_files([]) == {}
 
 
 def test_escapes_file_names_that_are_not_utf8(repository: Repository) -> None:
@@ -99,10 +99,10 @@ def test_escapes_file_names_that_are_not_utf8(repository: Repository) -> None:
     Path(os.fsdecode(name)).write_bytes(b"content")
     repository.commit({})
     checkout = Checkout.open(str(repository.path))
-    (entry,) = checkout.entries("f", recursive=True)
+    (entry,) = checkout.list_tree("f", recursive=True)
     assert entry.path == "f/caf\\xe9.yaml"
-    assert checkout.read([entry]) == {entry.path: b"content"}
-    (exact,) = checkout.entries("f", recursive=True, exact_names=True)
+    assert checkout.read_files([entry]) == {entry.path: b"content"}
+    (exact,) = checkout.list_tree("f", recursive=True, exact_names=True)
     assert os.fsencode(exact.path) == b"f/caf\xe9.yaml"
 
 
@@ -110,13 +110,13 @@ def test_looks_up_object_ids_at_other_commits(repository: Repository) -> None:
     first = repository.commit(FILES)
     repository.commit({"addons/a.yaml": "new\n"})
     checkout = Checkout.open(str(repository.path))
-    (entry, _other) = checkout.entries("addons", recursive=True)
-    assert checkout.tree_id("addons/a.yaml") == entry.blob
-    assert checkout.object_id(first, "addons/a.yaml") not in (None, entry.blob)
-    assert checkout.object_id(first, "addons/b.yaml") == checkout.tree_id("addons/b.yaml")
+    (entry, _other) = checkout.list_tree("addons", recursive=True)
+    assert checkout.find_object_id("addons/a.yaml") == entry.object_id
+    assert checkout.find_object_id_at(first, "addons/a.yaml") not in (None, entry.object_id)
+    assert checkout.find_object_id_at(first, "addons/b.yaml") == checkout.find_object_id("addons/b.yaml")
     for commit, path in ((first, "nowhere"), ("0" * 40, "addons"), ("not a commit", "addons"), ("--help", "addons")):
-        assert checkout.object_id(commit, path) is None
-    assert checkout.tree_id("../outside") is None
+        assert checkout.find_object_id_at(commit, path) is None
+    assert checkout.find_object_id("../outside") is None
 
 
 def test_entries_identify_symlinks_and_submodules(repository: Repository) -> None:
@@ -125,8 +125,8 @@ def test_entries_identify_symlinks_and_submodules(repository: Repository) -> Non
     commit = repository.commit({})
     repository.git("update-index", "--add", "--cacheinfo", f"160000,{commit},f/module")
     repository.git("commit", "--quiet", "--message", "module")
-    entries = Checkout.open(str(repository.path)).entries("f", recursive=True)
-    assert [(entry.path, entry.mode, entry.kind) for entry in entries] == [
+    entries = Checkout.open(str(repository.path)).list_tree("f", recursive=True)
+    assert [(entry.path, entry.mode, entry.object_type) for entry in entries] == [
         ("f/link.yaml", "120000", "blob"),
         ("f/module", "160000", "commit"),
         ("f/real.yaml", "100644", "blob"),
@@ -136,23 +136,25 @@ def test_entries_identify_symlinks_and_submodules(repository: Repository) -> Non
 def test_uncommitted_lists_staged_renamed_deleted_and_untracked_files(repository: Repository) -> None:
     repository.commit(FILES)
     checkout = Checkout.open(str(repository.path))
-    assert checkout.uncommitted() == []
-    repository.write({"addons/a.yaml": "staged", "new folder/é.yaml": "", "ignored.log": "", ".gitignore": "*.log\n"})
+    assert checkout.list_uncommitted_files() == []
+    repository.write(
+        {"addons/a.yaml": "staged", "new directory/é.yaml": "", "ignored.log": "", ".gitignore": "*.log\n"}
+    )
     repository.git("add", "addons/a.yaml")
     repository.git("mv", "web/y.yaml", "web/z.yaml")
     repository.write({"addons/b.yaml": None})
-    assert checkout.uncommitted() == [
-        ".gitignore", "addons/a.yaml", "addons/b.yaml", "new folder/é.yaml", "web/y.yaml", "web/z.yaml",
+    assert checkout.list_uncommitted_files() == [
+        ".gitignore", "addons/a.yaml", "addons/b.yaml", "new directory/é.yaml", "web/y.yaml", "web/z.yaml",
     ]  # fmt: skip
 
 
-@pytest.mark.parametrize("folder", ["a[b]", "a*", ":(top)", "-n"])
-def test_directory_names_are_not_treated_as_pathspec_patterns(repository: Repository, folder: str) -> None:
-    repository.commit({f"{folder}/addons/a.yaml": "a", "ab/addons/other.yaml": ""})
-    checkout = Checkout.open(str(repository.path / folder))
+@pytest.mark.parametrize("directory", ["a[b]", "a*", ":(top)", "-n"])
+def test_directory_names_are_not_treated_as_pathspec_patterns(repository: Repository, directory: str) -> None:
+    repository.commit({f"{directory}/addons/a.yaml": "a", "ab/addons/other.yaml": ""})
+    checkout = Checkout.open(str(repository.path / directory))
     assert paths(checkout, "addons") == ["addons/a.yaml"]
-    repository.write({f"{folder}/addons/a.yaml": "changed", "ab/addons/other.yaml": "changed"})
-    assert checkout.uncommitted() == ["addons/a.yaml"]
+    repository.write({f"{directory}/addons/a.yaml": "changed", "ab/addons/other.yaml": "changed"})
+    assert checkout.list_uncommitted_files() == ["addons/a.yaml"]
 
 
 def test_reading_checkout_modifies_no_file(repository: Repository) -> None:
@@ -160,8 +162,8 @@ def test_reading_checkout_modifies_no_file(repository: Repository) -> None:
     os.utime(repository.path / "addons/a.yaml", (1, 1))
     before = {path: path.stat().st_mtime_ns for path in repository.path.rglob("*")}
     checkout = Checkout.open(str(repository.path))
-    checkout.uncommitted()
-    checkout.read(checkout.entries("", recursive=True))
+    checkout.list_uncommitted_files()
+    checkout.read_files(checkout.list_tree("", recursive=True))
     assert {path: path.stat().st_mtime_ns for path in repository.path.rglob("*")} == before
 
 
@@ -181,7 +183,7 @@ def test_checkout_ignores_git_hook_environment_of_another_repository(
     checkout = Checkout.open(str(repository.path))
     assert (checkout.root, checkout.commit) == (repository.path, commit)
     assert paths(checkout, "addons") == ["addons/a.yaml", "addons/b.yaml"]
-    assert checkout.uncommitted() == []
+    assert checkout.list_uncommitted_files() == []
 
 
 def test_reads_bare_repository(repository: Repository, tmp_path: Path) -> None:
@@ -192,37 +194,37 @@ def test_reads_bare_repository(repository: Repository, tmp_path: Path) -> None:
     checkout = Checkout.open(str(bare))
     assert checkout == Checkout(bare, "", second, bare=True)
     assert paths(checkout, "addons") == ["addons/a.yaml", "addons/b.yaml"]
-    assert checkout.read(checkout.entries("addons", recursive=True))["addons/a.yaml"] == b"new\n"
+    assert checkout.read_files(checkout.list_tree("addons", recursive=True))["addons/a.yaml"] == b"new\n"
     assert Checkout.open(str(bare), first).commit == first
-    assert checkout.object_id(first, "addons/b.yaml") == checkout.tree_id("addons/b.yaml")
+    assert checkout.find_object_id_at(first, "addons/b.yaml") == checkout.find_object_id("addons/b.yaml")
     assert checkout.has_commit(first)
-    assert not checkout.shallow
-    assert checkout.uncommitted() == []
-    assert error_of(bare, "nope") == f"{bare}: has no revision nope. Fetch it, or correct the revision."
-    hint = "Give the checkout or the bare repository itself."
+    assert not checkout.is_shallow
+    assert checkout.list_uncommitted_files() == []
+    assert get_error(bare, "nope") == f'{bare}: revision "nope" not found. Check the revision, or fetch it.'
+    hint = "Use the path of the checkout or bare repository."
     for inside in (bare / "refs", repository.path / ".git", repository.path / ".git/refs"):
-        assert error_of(inside) == f"{inside}: is a folder of git's own. {hint}"
+        assert get_error(inside) == f"{inside}: the path is an internal git directory. {hint}"
 
 
 # Code execution through committed git configuration
 
 
 class Trap:
-    """A repository whose configuration writes a marker file when git runs what it names."""
+    """A repository whose configuration makes git run a command that writes a marker file."""
 
     def __init__(self, tmp_path: Path) -> None:
         self.marker = tmp_path / "marker"
         self.repository = Repository(tmp_path / "trap")
         self.repository.commit(FILES)
-        self.folder = self.repository.path / ".git"
-        self.runs = f"touch {self.marker};"
+        self.git_dir = self.repository.path / ".git"
+        self.command = f"touch {self.marker};"
 
-    def monitor(self) -> None:
-        """Make ``git status`` write the marker."""
+    def configure_fsmonitor(self) -> None:
+        """Make `git status` write the marker."""
         self.repository.git("config", "core.worktree", ".")
-        self.repository.git("config", "core.fsmonitor", f"{self.runs} false")
+        self.repository.git("config", "core.fsmonitor", f"{self.command} false")
 
-    def promise(self) -> None:
+    def configure_lazy_fetch(self) -> None:
         """Make a read of a missing object write the marker."""
         blob = self.repository.git("rev-parse", "HEAD:addons/a.yaml")
         for name, value in {
@@ -230,10 +232,10 @@ class Trap:
             "extensions.partialClone": "origin",
             "remote.origin.promisor": "true",
             "remote.origin.url": "/nowhere",
-            "remote.origin.uploadpack": f"{self.runs} git-upload-pack",
+            "remote.origin.uploadpack": f"{self.command} git-upload-pack",
         }.items():
             self.repository.git("config", name, value)
-        (self.folder / "objects" / blob[:2] / blob[2:]).unlink()
+        (self.git_dir / "objects" / blob[:2] / blob[2:]).unlink()
 
 
 @pytest.fixture
@@ -241,27 +243,27 @@ def trap(tmp_path: Path) -> Trap:
     return Trap(tmp_path)
 
 
-def use(folder: Path) -> str:
-    """Use a checkout as a run does, and return the error message or an empty string."""
+def read_checkout(directory: Path) -> str:
+    """Read a checkout as a sync does, and return the error message or an empty string."""
     try:
-        checkout = Checkout.open(str(folder))
-        checkout.uncommitted()
-        checkout.read(checkout.entries("", recursive=True))
+        checkout = Checkout.open(str(directory))
+        checkout.list_uncommitted_files()
+        checkout.read_files(checkout.list_tree("", recursive=True))
     except RepositoryError as error:
         return str(error)
     return ""
 
 
-@pytest.mark.parametrize("attack", ["monitor", "promise"])
-@pytest.mark.parametrize("folder", ["clusters/prod", "clusters/prod/addons", "linked"])
+@pytest.mark.parametrize("attack", ["configure_fsmonitor", "configure_lazy_fetch"])
+@pytest.mark.parametrize("directory", ["clusters/prod", "clusters/prod/addons", "linked"])
 def test_rejects_committed_bare_repository_without_running_its_config(
-    repository: Repository, trap: Trap, attack: str, folder: str
+    repository: Repository, trap: Trap, attack: str, directory: str
 ) -> None:
-    place = repository.path / "clusters/prod"
+    embedded = repository.path / "clusters/prod"
     repository.commit({"clusters/README": ""})
     getattr(trap, attack)()
     trap.repository.git("config", "core.worktree", ".")
-    trap.folder.rename(place)
+    trap.git_dir.rename(embedded)
     repository.commit({"clusters/prod/addons/a.yaml": "a", "clusters/prod/refs/x": ""})
     (repository.path / "linked").symlink_to("clusters/prod")
     # Attack a fresh clone, as another user would have.
@@ -269,28 +271,28 @@ def test_rejects_committed_bare_repository_without_running_its_config(
     repository.git("clone", "--quiet", str(repository.path), str(clone))
     (clone / "linked").unlink(missing_ok=True)
     (clone / "linked").symlink_to("clusters/prod")
-    message = use(clone / folder)
+    message = read_checkout(clone / directory)
     assert not trap.marker.exists()
     assert message == (
-        f"{clone / folder}: {clone}/clusters/prod is a bare repository inside of the checkout {clone}. "
-        "Remove it; a bare repository that you trust can be given as file:// URL."
+        f"{clone / directory}: {clone}/clusters/prod is a bare repository inside the checkout {clone}. "
+        "Remove the bare repository, or use its file:// URL if you trust it."
     )
-    assert "is a bare repository" not in use(clone)
+    assert "is a bare repository" not in read_checkout(clone)
 
 
 def test_detects_embedded_bare_repository_that_uses_commondir(repository: Repository, trap: Trap) -> None:
-    trap.monitor()
-    trap.folder.rename(repository.path / "store")
-    place = repository.path / "clusters/prod"
+    trap.configure_fsmonitor()
+    trap.git_dir.rename(repository.path / "store")
+    embedded = repository.path / "clusters/prod"
     repository.write({"clusters/prod/commondir": "../../store\n", "clusters/prod/HEAD": "ref: refs/heads/main\n"})
-    assert "is a bare repository inside of the checkout" in use(place)
+    assert "is a bare repository inside the checkout" in read_checkout(embedded)
     assert not trap.marker.exists()
 
 
 def test_git_runs_with_safe_bare_repository_explicit(repository: Repository, trap: Trap) -> None:
     """This is a second line of defense, available since git 2.38."""
-    trap.monitor()
-    trap.folder.rename(repository.path / "prod")
+    trap.configure_fsmonitor()
+    trap.git_dir.rename(repository.path / "prod")
     with pytest.raises(RepositoryError, match=r"cannot use bare repository .*safe\.bareRepository is 'explicit'"):
         run_git(repository.path / "prod", "status")
     assert not trap.marker.exists()
@@ -298,20 +300,20 @@ def test_git_runs_with_safe_bare_repository_explicit(repository: Repository, tra
 
 @pytest.mark.parametrize("bare", [False, True], ids=["checkout", "bare"])
 def test_does_not_fetch_objects_missing_from_partial_clone(trap: Trap, tmp_path: Path, bare: bool) -> None:
-    trap.promise()
-    folder = trap.repository.path
+    trap.configure_lazy_fetch()
+    directory = trap.repository.path
     if bare:
-        folder = tmp_path / "named"
+        directory = tmp_path / "named"
         trap.repository.git("config", "core.bare", "true")
-        trap.folder.rename(folder)
-    assert use(folder).startswith("addons/a.yaml: git can't read this file.")
+        trap.git_dir.rename(directory)
+    assert read_checkout(directory).startswith("addons/a.yaml: cannot read")
     assert not trap.marker.exists()
 
 
 def test_does_not_run_fsmonitor_or_hooks_of_checkout(trap: Trap) -> None:
-    trap.repository.git("config", "core.fsmonitor", f"{trap.runs} false")
+    trap.repository.git("config", "core.fsmonitor", f"{trap.command} false")
     trap.repository.git("config", "core.hooksPath", str(trap.marker.parent))
-    assert use(trap.repository.path) == ""
+    assert read_checkout(trap.repository.path) == ""
     assert not trap.marker.exists()
 
 
@@ -320,13 +322,13 @@ def test_opens_cached_clone_located_inside_checkout(repository: Repository) -> N
     repository.commit({"addons/a.yaml": "new\n"})
     clone = repository.path / ".cache/clone"
     repository.git("clone", "--quiet", "--bare", str(repository.path), str(clone))
-    assert "is a bare repository inside of the checkout" in error_of(clone)
+    assert "is a bare repository inside the checkout" in get_error(clone)
     checkout = Checkout.open(str(clone), first, bare=True)
     assert checkout == Checkout(clone, "", first, bare=True)
-    assert checkout.read(checkout.entries("addons", recursive=True))["addons/a.yaml"] == b"a\n"
+    assert checkout.read_files(checkout.list_tree("addons", recursive=True))["addons/a.yaml"] == b"a\n"
     # git must not search parent directories.
     assert Checkout.open(str(clone), bare=True).commit != first
-    with pytest.raises(RepositoryError, match="has no commit yet"):
+    with pytest.raises(RepositoryError, match="no commits"):
         Checkout.open(str(repository.path / "addons"), bare=True)
 
 
@@ -335,33 +337,32 @@ def test_opens_cached_clone_located_inside_checkout(repository: Repository) -> N
 
 def test_limits_total_size_of_one_read(repository: Repository, monkeypatch: pytest.MonkeyPatch) -> None:
     repository.commit({"f/a": b"a" * 600, "f/b": b"b" * 600, "g/c": b"c"})
-    monkeypatch.setattr(git, "_CONTENTS", 1000)
+    monkeypatch.setattr(git, "_MAX_READ_BYTES", 1000)
     checkout = Checkout.open(str(repository.path))
-    entries = checkout.entries("f", recursive=True)
+    entries = checkout.list_tree("f", recursive=True)
     for entry in entries:
-        assert len(checkout.read([entry])[entry.path]) == 600
-    monkeypatch.setattr(git, "_CONTENTS", MIB)
-    assert len(checkout.read(entries)) == 2
+        assert len(checkout.read_files([entry])[entry.path]) == 600
+    monkeypatch.setattr(git, "_MAX_READ_BYTES", MIB)
+    assert len(checkout.read_files(entries)) == 2
     repository.commit({"f/b": b"b" * MIB})
     checkout = Checkout.open(str(repository.path))
     with pytest.raises(RepositoryError) as caught:
-        checkout.read(checkout.entries("f", recursive=True))
+        checkout.read_files(checkout.list_tree("f", recursive=True))
     assert str(caught.value) == (
-        "f/b: with this file, more than 1 MiB are to be read at once. "
-        "Give a smaller folder, or remove large files from it."
+        "f/b: the total size of the files exceeds 1 MiB. Remove large files, or use a smaller directory."
     )
 
 
 def test_limits_size_of_file_listing(repository: Repository, monkeypatch: pytest.MonkeyPatch) -> None:
     repository.commit({f"f/{number:0200}": "" for number in range(20)} | {"g/a": ""})
     checkout = Checkout.open(str(repository.path))
-    monkeypatch.setattr(git, "_OUTPUT", 1000)
+    monkeypatch.setattr(git, "_MAX_OUTPUT_BYTES", 1000)
     assert paths(checkout, "g") == ["g/a"]
-    with pytest.raises(RepositoryError, match=r"git tells more than 0 MiB of names\. Give a smaller folder\.$"):
-        checkout.entries("f", recursive=True)
+    with pytest.raises(RepositoryError, match=r"the output of git exceeds 0 MiB\. Use a directory with fewer files\.$"):
+        checkout.list_tree("f", recursive=True)
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux limits a process that runs")
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux can set limits on a running process")
 def test_rejects_highly_compressed_file_without_loading_it(
     repository: Repository, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -370,12 +371,12 @@ def test_rejects_highly_compressed_file_without_loading_it(
         file.truncate(10 * MIB)
     repository.commit({"a": "a"})
     checkout = Checkout.open(str(repository.path))
-    monkeypatch.setattr(git, "_CONTENTS", 4 * MIB)
-    monkeypatch.setattr(git, "Limits", partial(Limits, largest_file=8 * MIB))
+    monkeypatch.setattr(git, "_MAX_READ_BYTES", 4 * MIB)
+    monkeypatch.setattr(git, "ProcessLimits", partial(ProcessLimits, max_file_size=8 * MIB))
     tracemalloc.start()
     try:
-        with pytest.raises(RepositoryError, match=r"^large: with this file, more than 4 MiB are to be read at once"):
-            checkout.read(checkout.entries("", recursive=True))
+        with pytest.raises(RepositoryError, match=r"^large: .* exceeds 4 MiB"):
+            checkout.read_files(checkout.list_tree("", recursive=True))
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
@@ -385,41 +386,39 @@ def test_rejects_highly_compressed_file_without_loading_it(
 def test_hanging_git_times_out(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     repository.commit(FILES)
     checkout = Checkout.open(str(repository.path))
-    entries = checkout.entries("addons", recursive=True)
-    program = tmp_path / "bin/git"
-    program.parent.mkdir()
-    program.write_text("#!/bin/sh\nexec sleep 60\n")
-    program.chmod(0o700)
-    monkeypatch.setenv("PATH", f"{program.parent}:{os.environ['PATH']}")
+    entries = checkout.list_tree("addons", recursive=True)
+    fake_git = tmp_path / "bin/git"
+    fake_git.parent.mkdir()
+    fake_git.write_text("#!/bin/sh\nexec sleep 60\n")
+    fake_git.chmod(0o700)
+    monkeypatch.setenv("PATH", f"{fake_git.parent}:{os.environ['PATH']}")
     expire_when(monkeypatch, lambda: True)
-    for call in (checkout.uncommitted, lambda: checkout.read(entries)):
-        with pytest.raises(
-            RepositoryError, match=r"git did not end within 120 s\. See that the disk it is on answers\.$"
-        ):
+    for call in (checkout.list_uncommitted_files, lambda: checkout.read_files(entries)):
+        with pytest.raises(RepositoryError, match=r"git timed out after 120s\. Check that the disk is responding\.$"):
             call()
 
 
-def error_of(folder: str | Path, revision: str = "", path: str | None = None) -> str:
+def get_error(directory: str | Path, revision: str = "", path: str | None = None) -> str:
     with pytest.raises(RepositoryError) as caught:
-        checkout = Checkout.open(str(folder), revision)
-        checkout.entries(path or "", recursive=True)
+        checkout = Checkout.open(str(directory), revision)
+        checkout.list_tree(path or "", recursive=True)
     return str(caught.value)
 
 
 def test_checkout_errors_name_cause(repository: Repository, tmp_path: Path) -> None:
-    folder = repository.path
-    assert error_of(tmp_path / "nowhere").endswith("there is no such folder. Give a git checkout as addon_repo.")
+    directory = repository.path
+    assert get_error(tmp_path / "nowhere").endswith("directory not found. Set addon_repo to a git checkout.")
     (tmp_path / "plain").mkdir()
-    assert "is not a git checkout. Add-ons are read at a commit" in error_of(tmp_path / "plain")
-    assert error_of(folder) == f"{folder}: has no commit yet. Commit the add-on files first."
+    assert "not a git repository. Check the path, or run git init" in get_error(tmp_path / "plain")
+    assert get_error(directory) == f"{directory}: the repository has no commits. Commit the files."
     commit = repository.commit({})
-    assert error_of(folder) == f"{folder}: commit {commit[:12]} is empty"
+    assert get_error(directory) == f"{directory}: commit {commit[:12]} is empty"
     commit = repository.commit(FILES)
     for revision in ("nope", "0" * 40, "--help", "HEAD^2", "main:addons", "a\nb"):
-        shown = revision.replace("\n", " ")
-        assert error_of(folder, revision) == f"{folder}: has no revision {shown}. Fetch it, or correct the revision."
-    assert error_of(folder, path="nowhere") == f"nowhere: commit {commit[:12]} has no such folder"
-    assert error_of(folder, path="addons/a.yaml") == "addons/a.yaml: is a file, a folder is needed"
+        printed = revision.replace("\n", " ")
+        assert get_error(directory, revision).startswith(f'{directory}: revision "{printed}" not found')
+    assert get_error(directory, path="nowhere") == f"nowhere: directory not found in commit {commit[:12]}"
+    assert get_error(directory, path="addons/a.yaml") == "addons/a.yaml: not a directory"
 
 
 @pytest.mark.case("B51")
@@ -428,30 +427,30 @@ def test_rejects_revision_that_is_both_branch_and_tag(repository: Repository) ->
     repository.git("tag", "feat/x")
     second = repository.commit({"more": ""})
     repository.git("branch", "feat/x")
-    folder = str(repository.path)
+    directory = str(repository.path)
     for revision in ("feat/x", "feat/x~1", "feat/x@{0}"):
-        assert error_of(repository.path, revision) == (
-            f"{folder}: {revision} is a branch and a tag. Write refs/heads/feat/x or refs/tags/feat/x as revision."
+        assert get_error(repository.path, revision) == (
+            f'{directory}: revision "{revision}" is both a branch and a tag. Use refs/heads/feat/x or refs/tags/feat/x.'
         )
-    assert Checkout.open(folder, "refs/heads/feat/x").commit == second
-    assert Checkout.open(folder, "refs/tags/feat/x").commit == first
+    assert Checkout.open(directory, "refs/heads/feat/x").commit == second
+    assert Checkout.open(directory, "refs/tags/feat/x").commit == first
     # A tag that only starts with the branch name is not ambiguous.
     repository.git("tag", "main/old")
-    assert Checkout.open(folder, "main").commit == second
+    assert Checkout.open(directory, "main").commit == second
 
 
 @pytest.mark.parametrize("lock", ["index.lock", "shallow.lock", "HEAD.lock", "packed-refs.lock", "config.lock"])
 @pytest.mark.case("B52")
 def test_ignores_and_keeps_stale_lock_in_checkout(lock: str, repository: Repository) -> None:
     commit = repository.commit(FILES)
-    left = repository.path / ".git" / lock
-    left.write_text("")
+    lock_file = repository.path / ".git" / lock
+    lock_file.write_text("")
     (repository.path / "addons/a.yaml").write_text("changed")
     checkout = Checkout.open(str(repository.path), "main")
     assert checkout.commit == commit
-    assert checkout.entries("addons", recursive=True)
-    assert checkout.uncommitted() == ["addons/a.yaml"]
-    assert left.exists(), "another git process may still hold the lock"
+    assert checkout.list_tree("addons", recursive=True)
+    assert checkout.list_uncommitted_files() == ["addons/a.yaml"]
+    assert lock_file.exists(), "another git process may still hold the lock"
 
 
 def test_ignores_git_replace_refs(repository: Repository) -> None:
@@ -459,7 +458,7 @@ def test_ignores_git_replace_refs(repository: Repository) -> None:
     repository.git("replace", "HEAD:f/a.yaml", "HEAD:other.yaml")
     repository.git("replace", "HEAD:f", "HEAD:")
     checkout = Checkout.open(str(repository.path))
-    assert checkout.read(checkout.entries("f", recursive=True)) == {"f/a.yaml": b"own"}
+    assert checkout.read_files(checkout.list_tree("f", recursive=True)) == {"f/a.yaml": b"own"}
 
 
 @pytest.mark.parametrize("name", ["GIT_DIR", "GIT_SHALLOW_FILE", "GIT_GRAFT_FILE", "GIT_INDEX_FILE"])
@@ -472,27 +471,29 @@ def test_ignores_variables_that_point_to_another_repository(
     (tmp_path / "other").write_text(f"{second}\n")
     monkeypatch.setenv(name, str(tmp_path / "other"))
     checkout = Checkout.open(str(repository.path), "HEAD~1")
-    assert (checkout.commit, checkout.shallow, checkout.uncommitted()) == (commit, False, [])
+    assert (checkout.commit, checkout.is_shallow, checkout.list_uncommitted_files()) == (commit, False, [])
 
 
 def test_missing_blob_error_names_file(repository: Repository) -> None:
     repository.commit({"f/a.yaml": "content of its own"})
     checkout = Checkout.open(str(repository.path))
-    entries = checkout.entries("f", recursive=True)
-    blob = entries[0].blob
+    entries = checkout.list_tree("f", recursive=True)
+    blob = entries[0].object_id
     (repository.path / ".git/objects" / blob[:2] / blob[2:]).unlink()
-    with pytest.raises(RepositoryError, match=r"f/a.yaml: git can't read this file. Is the clone complete"):
-        checkout.read(entries)
+    with pytest.raises(
+        RepositoryError, match=r"f/a.yaml: cannot read the file from git. Check that the clone is complete"
+    ):
+        checkout.read_files(entries)
 
 
 def test_checkout_reports_missing_git_binary(repository: Repository, monkeypatch: pytest.MonkeyPatch) -> None:
     repository.commit(FILES)
     monkeypatch.setenv("PATH", "/nowhere")
-    assert error_of(repository.path) == "git is not installed on this host. Install git."
+    assert get_error(repository.path) == "git is not installed on this host. Install git."
 
 
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can give a folder away")
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can change the owner of a directory")
 def test_checkout_owned_by_another_user_suggests_safe_directory(repository: Repository) -> None:
     repository.commit(FILES)
     os.chown(repository.path, 12345, 12345)
-    assert f"git config --global --add safe.directory {repository.path}" in error_of(repository.path)
+    assert f"git config --global --add safe.directory {repository.path}" in get_error(repository.path)

@@ -1,4 +1,4 @@
-"""Check lock files that the helm binary wrote."""
+"""Tests for lock files that the real helm binary wrote."""
 
 from __future__ import annotations
 
@@ -15,21 +15,9 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.char
 from tests.support.chart_repository import ChartRepository, write_chart
 
 
-def read(**files: str) -> ChartDependencies:
-    """Parse files given as keyword arguments, with ``_`` in place of the dot in each name."""
-    contents = {name.replace("_", "."): text.encode() for name, text in files.items()}
-    return ChartDependencies.read(contents, "charts/web")
-
-
-def failure(dependencies: ChartDependencies) -> str:
-    with pytest.raises(AddonError) as caught:
-        dependencies.to_download(dependencies.wanted)
-    return str(caught.value)
-
-
 @pytest.fixture(scope="module")
-def charts(tmp_path_factory: pytest.TempPathFactory, programs: Mapping[str, Path]) -> Iterator[ChartRepository]:
-    with ChartRepository(tmp_path_factory.mktemp("locked") / "charts", programs["helm"]) as repository:
+def charts(tmp_path_factory: pytest.TempPathFactory, binary_paths: Mapping[str, Path]) -> Iterator[ChartRepository]:
+    with ChartRepository(tmp_path_factory.mktemp("locked") / "charts", binary_paths["helm"]) as repository:
         repository.add("db", "1.2.3", {})
         repository.add("cache", "0.1.0-rc.1+b", {})
         yield repository
@@ -59,19 +47,21 @@ ENTRIES = {
 }
 
 
-def locked(charts: ChartRepository, folder: Path, entries: list[str], api_version: str) -> dict[str, str]:
-    """Return the dependency files of a chart after ``helm dependency update``."""
+def lock_dependencies(
+    charts: ChartRepository, directory: Path, entries: list[str], api_version: str
+) -> dict[str, bytes]:
+    """Return the dependency files of a chart after `helm dependency update`."""
     lines = "".join(f"- {{{entry}}}\n" for entry in entries).replace("URL", charts.url)
-    write_chart(folder, "beside", "0.1.0", {})
+    write_chart(directory, "beside", "0.1.0", {})
     files = {"charts/own/Chart.yaml": "apiVersion: v2\nname: own\nversion: 0.1.0\n"}
-    chart = write_chart(folder, "web", "1.0.0", files)
-    meta = chart / "Chart.yaml"
-    meta.write_text(meta.read_text().replace("v2", api_version))
-    listed = meta if api_version == "v2" else chart / "requirements.yaml"
-    with listed.open("a") as file:
+    chart = write_chart(directory, "web", "1.0.0", files)
+    chart_file = chart / "Chart.yaml"
+    chart_file.write_text(chart_file.read_text().replace("v2", api_version))
+    dependency_file = chart_file if api_version == "v2" else chart / "requirements.yaml"
+    with dependency_file.open("a") as file:
         file.write(f"dependencies:\n{lines}")
     charts.helm("dependency", "update", str(chart))
-    return {file.name: file.read_text() for file in chart.iterdir() if file.name in DEPENDENCY_FILES}
+    return {file.name: file.read_bytes() for file in chart.iterdir() if file.name in DEPENDENCY_FILES}
 
 
 @pytest.mark.parametrize("api_version", ["v1", "v2"])
@@ -79,18 +69,18 @@ def locked(charts: ChartRepository, folder: Path, entries: list[str], api_versio
 def test_lock_file_written_by_helm_is_in_sync(
     charts: ChartRepository, tmp_path: Path, entries: list[str], api_version: str
 ) -> None:
-    files = locked(charts, tmp_path, entries, api_version)
+    files = lock_dependencies(charts, tmp_path, entries, api_version)
     others = {"Chart.lock"} if api_version == "v2" else {"requirements.yaml", "requirements.lock"}
     assert files.keys() == {"Chart.yaml", *others}
-    found = read(**{name.replace(".", "_"): text for name, text in files.items()})
-    assert found.in_sync
+    dependencies = ChartDependencies.parse(files, "web")
+    assert dependencies.lock_in_sync
     versions = {"db": "1.2.3", "cache": "0.1.0-rc.1+b"}
-    assert [(one.name, one.version) for one in found.to_download(found.wanted)] == [
-        (one.name, versions[one.name]) for one in found.wanted if one.name in versions
+    assert [(item.name, item.version) for item in dependencies.resolve_downloads(dependencies.declared)] == [
+        (item.name, versions[item.name]) for item in dependencies.declared if item.name in versions
     ]
-    assert found.to_download(found.wanted[1:]) == (found.locked or [])[1:2] * (len(entries) > 1) + [
-        one for one in (found.locked or [])[2:] if one.of_repository
-    ]
+    assert dependencies.resolve_downloads(dependencies.declared[1:]) == (dependencies.locked or [])[1:2] * (
+        len(entries) > 1
+    ) + [item for item in (dependencies.locked or [])[2:] if item.is_remote]
 
 
 CHANGES = {
@@ -104,16 +94,14 @@ CHANGES = {
 
 
 @pytest.fixture(scope="module")
-def locked_chart(charts: ChartRepository, tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
-    return locked(charts, tmp_path_factory.mktemp("chart"), ENTRIES["aliased, local and vendored"], "v2")
+def locked_chart(charts: ChartRepository, tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
+    return lock_dependencies(charts, tmp_path_factory.mktemp("chart"), ENTRIES["aliased, local and vendored"], "v2")
 
 
 @pytest.mark.parametrize(("name", "old", "new"), CHANGES.values(), ids=CHANGES)
-def test_rejects_outdated_lock_file(locked_chart: dict[str, str], name: str, old: str, new: str) -> None:
-    files = dict(locked_chart)
-    assert old in files[name]
-    files[name] = files[name].replace(old, new, 1)
-    assert failure(read(**{name.replace(".", "_"): text for name, text in files.items()})) == (
-        "charts/web/Chart.yaml: Chart.lock does not fit the dependencies of Chart.yaml. "
-        "Run helm dependency update, and commit Chart.lock."
-    )
+def test_rejects_outdated_lock_file(locked_chart: dict[str, bytes], name: str, old: str, new: str) -> None:
+    assert old.encode() in locked_chart[name]
+    files = locked_chart | {name: locked_chart[name].replace(old.encode(), new.encode(), 1)}
+    dependencies = ChartDependencies.parse(files, "web")
+    with pytest.raises(AddonError, match=r"^web/Chart\.yaml: Chart\.lock is out of sync .* Run helm dependency update"):
+        dependencies.resolve_downloads(dependencies.declared)

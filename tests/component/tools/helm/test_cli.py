@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import re
 import shutil
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -11,19 +12,19 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheFolder
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheDirectory
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Program
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import ClusterFacts
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Executable
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import Capabilities
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.cli import Helm
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.errors import warnings_of
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.output import read_helm_output
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.errors import parse_helm_warnings
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.output import parse_helm_output
 from tests.component.time_limits import expire_when
-from tests.support.chart_repository import Answer, ChartRepository, write_chart
+from tests.support.chart_repository import ChartRepository, InjectedResponse, write_chart
 
 CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n"
-CLUSTER = ClusterFacts("v1.37.2")
-LOGIN = {"username": "reader", "password": "sesame"}
+CLUSTER = Capabilities("v1.37.2")
+CREDENTIALS = {"username": "reader", "password": "sesame"}
 BASIC = "Basic cmVhZGVyOnNlc2FtZQ=="
 
 
@@ -37,34 +38,34 @@ def started() -> list[str]:
 
 
 @pytest.fixture
-def helm(tmp_path: Path, programs: Mapping[str, Path], started: list[str], monkeypatch: pytest.MonkeyPatch) -> Helm:
+def helm(tmp_path: Path, binary_paths: Mapping[str, Path], started: list[str], monkeypatch: pytest.MonkeyPatch) -> Helm:
     for name in ("HELM_REPOSITORY_CONFIG", "HELM_CONFIG_HOME", "http_proxy", "HTTP_PROXY"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     (tmp_path / "work").mkdir()
-    program = Program.find("helm", str(programs["helm"]), 60, started.append)
-    return Helm(program, CacheFolder.open(str(tmp_path / "cache")), tmp_path / "work")
+    binary = Executable.find("helm", str(binary_paths["helm"]), 60, started.append)
+    return Helm(binary, CacheDirectory.open(str(tmp_path / "cache")), tmp_path / "work")
 
 
 @pytest.fixture(scope="module")
-def packaged(tmp_path_factory: pytest.TempPathFactory, programs: Mapping[str, Path]) -> Path:
+def packaged(tmp_path_factory: pytest.TempPathFactory, binary_paths: Mapping[str, Path]) -> Path:
     """Return a directory with packaged charts and their index."""
-    folder = tmp_path_factory.mktemp("packaged") / "charts"
-    with ChartRepository(folder, programs["helm"]) as repository:
+    directory = tmp_path_factory.mktemp("packaged") / "charts"
+    with ChartRepository(directory, binary_paths["helm"]) as repository:
         for name, version in (("web", "1.2.3"), ("web", "1.3.0"), ("db", "0.1.0")):
             repository.add(name, version, {"templates/a.yaml": CONFIG_MAP})
-    return folder
+    return directory
 
 
 @pytest.fixture
-def charts(tmp_path: Path, programs: Mapping[str, Path], packaged: Path) -> Iterator[ChartRepository]:
+def charts(tmp_path: Path, binary_paths: Mapping[str, Path], packaged: Path) -> Iterator[ChartRepository]:
     shutil.copytree(packaged, tmp_path / "charts")
-    with ChartRepository(tmp_path / "charts", programs["helm"]) as repository:
+    with ChartRepository(tmp_path / "charts", binary_paths["helm"]) as repository:
         yield repository
 
 
-def log_in(tmp_path: Path, url: str, **fields: Any) -> None:
-    """Write the repository configuration that ``helm repo add`` would write."""
+def add_repository(tmp_path: Path, url: str, **fields: Any) -> None:
+    """Write the repository configuration that `helm repo add` would write."""
     file = tmp_path / "config/helm/repositories.yaml"
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(
@@ -74,7 +75,7 @@ def log_in(tmp_path: Path, url: str, **fields: Any) -> None:
     )
 
 
-def failure(call: Callable[[], object]) -> str:
+def error_message(call: Callable[[], object]) -> str:
     with pytest.raises(AddonError) as caught:
         call()
     text = str(caught.value)
@@ -86,16 +87,18 @@ def failure(call: Callable[[], object]) -> str:
 
 
 def test_caches_helm_version(helm: Helm, versions: dict[str, str], started: list[str]) -> None:
-    assert helm.version() == versions["helm"]
-    assert helm.version() == Helm(helm.program, helm.cache, helm.work).version()
+    assert helm.get_version() == versions["helm"]
+    assert helm.get_version() == Helm(helm.binary, helm.cache, helm.work_dir).get_version()
     assert started == ["helm version"]
-    assert not list(helm.work.iterdir())
+    assert not list(helm.work_dir.iterdir())
 
 
-@pytest.mark.parametrize("program", ["/bin/true", "/bin/false"])
-def test_rejects_binary_that_is_not_helm(helm: Helm, program: str) -> None:
-    other = Helm(Program("helm", Path(program), 5, quiet), helm.cache, helm.work)
-    assert failure(other.version) == f"{program} does not tell its version. Give the path of helm itself as addon_helm."
+@pytest.mark.parametrize("binary", ["/bin/true", "/bin/false"])
+def test_rejects_binary_that_is_not_helm(helm: Helm, binary: str) -> None:
+    other = Helm(Executable("helm", Path(binary), 5, quiet), helm.cache, helm.work_dir)
+    message = error_message(other.get_version)
+    assert binary in message
+    assert "addon_helm" in message
 
 
 @pytest.mark.parametrize("where", ["relative", "absolute", "elsewhere"])
@@ -103,29 +106,29 @@ def test_downloads_chart_once_and_caches_it(
     helm: Helm, charts: ChartRepository, started: list[str], tmp_path: Path, where: str
 ) -> None:
     charts.index({"relative": "", "absolute": charts.url, "elsewhere": charts.other_url}[where])
-    said: list[str] = []
-    archive = helm.chart(f"{charts.url}/", "web", "1.2.3", said.append)
-    assert archive == (charts.folder / "web-1.2.3.tgz").read_bytes()
-    assert charts.paths() == ["/index.yaml", "/web-1.2.3.tgz"]
-    assert (started, len(said)) == (["helm repo", "helm pull"], 1)
-    assert helm.chart(charts.url, "web", "1.2.3", said.append) == archive
-    assert (len(charts.requests), len(started), len(said)) == (2, 2, 1)
+    progress: list[str] = []
+    archive = helm.pull_chart(f"{charts.url}/", "web", "1.2.3", progress.append)
+    assert archive == (charts.directory / "web-1.2.3.tgz").read_bytes()
+    assert charts.requested_paths() == ["/index.yaml", "/web-1.2.3.tgz"]
+    assert (started, len(progress)) == (["helm repo", "helm pull"], 1)
+    assert helm.pull_chart(charts.url, "web", "1.2.3", progress.append) == archive
+    assert (len(charts.requests), len(started), len(progress)) == (2, 2, 1)
     assert not list((tmp_path / "work").iterdir())
 
 
 @pytest.mark.parametrize(
     ("chart", "version", "line"),
     [
-        ("wbe", "1.2.3", "there is no chart wbe. Did you mean web?"),
-        ("web", "1.2", "there is no version 1.2 of the chart web. The nearest are 1.2.3, 1.3.0."),
-        ("web", ">0", "there is no version >0 of the chart web. The nearest are 1.2.3, 1.3.0."),
+        ("wbe", "1.2.3", "chart wbe not found"),
+        ("web", "1.2", "version 1.2 of chart web not found"),
+        ("web", ">0", "version >0 of chart web not found"),
     ],
 )
 def test_download_requires_exact_chart_name_and_version(
     helm: Helm, charts: ChartRepository, chart: str, version: str, line: str
 ) -> None:
-    assert failure(lambda: helm.chart(charts.url, chart, version, quiet)) == f"{charts.url}: {line}"
-    assert charts.paths() == ["/index.yaml"]
+    assert error_message(lambda: helm.pull_chart(charts.url, chart, version, quiet)).startswith(f"{charts.url}: {line}")
+    assert charts.requested_paths() == ["/index.yaml"]
 
 
 def test_helm_cannot_substitute_another_index_entry(helm: Helm, charts: ChartRepository) -> None:
@@ -135,71 +138,72 @@ def test_helm_cannot_substitute_another_index_entry(helm: Helm, charts: ChartRep
         {"version": "1.2.3+other", "urls": ["web-1.3.0.tgz"]},
     ]
     index = {"apiVersion": "v1", "entries": {"web": [{"name": "web", **entry} for entry in entries]}}
-    (charts.folder / "index.yaml").write_text(json.dumps(index))
-    assert helm.chart(charts.url, "web", "1.2.3", quiet) == (charts.folder / "web-1.2.3.tgz").read_bytes()
+    (charts.directory / "index.yaml").write_text(json.dumps(index))
+    assert helm.pull_chart(charts.url, "web", "1.2.3", quiet) == (charts.directory / "web-1.2.3.tgz").read_bytes()
 
 
-FAULTS = {
-    "no index": ("/index.yaml", Answer(404), "is no chart repository: it has no index.yaml (404 Not Found)"),
-    "index of HTML": ("/index.yaml", Answer(content=b"<p>a: b: c</p>"), "is no chart repository: what it has"),
-    "empty index": ("/index.yaml", Answer(content=b""), "is no chart repository: what it has"),
-    "half an index": ("/index.yaml", Answer(half=True), "the connection ended in the middle of a download"),
-    "index for others": ("/index.yaml", Answer(401), "wants a login that it accepts (401 Unauthorized)"),
-    "index that fails": ("/index.yaml", Answer(503), "answers 503 Service Unavailable. Try again later"),
-    "no archive": ("/web-1.2.3.tgz", Answer(404), "the archive that the index names is not there (404 Not Found)"),
-    "half an archive": ("/web-1.2.3.tgz", Answer(half=True), "the connection ended in the middle of a download"),
-    "archive for others": ("/web-1.2.3.tgz", Answer(403), "wants a login that it accepts (403 Forbidden)"),
-    "another archive": (
-        "/web-1.2.3.tgz",
-        Answer(content=gzip.compress(b"x")),
-        "the archive of web 1.2.3 has another digest than its index says",
-    ),
+INDEX, ARCHIVE = "/index.yaml", "/web-1.2.3.tgz"
+DOWNLOAD_FAILURES = {
+    "missing index": (INDEX, InjectedResponse(404), "404 Not Found. Check the repository URL"),
+    "HTML index": (INDEX, InjectedResponse(content=b"<p>a: b: c</p>"), "Check the repository URL"),
+    "empty index": (INDEX, InjectedResponse(content=b""), "Check the repository URL"),
+    "truncated index": (INDEX, InjectedResponse(truncate=True), "unexpected EOF"),
+    "unauthorized index": (INDEX, InjectedResponse(401), "401 Unauthorized. Add credentials"),
+    "server error": (INDEX, InjectedResponse(503), "503 Service Unavailable"),
+    "missing archive": (ARCHIVE, InjectedResponse(404), "404 Not Found. Use another version"),
+    "truncated archive": (ARCHIVE, InjectedResponse(truncate=True), "unexpected EOF"),
+    "forbidden archive": (ARCHIVE, InjectedResponse(403), "403 Forbidden. Add credentials"),
+    "replaced archive": (ARCHIVE, InjectedResponse(content=gzip.compress(b"x")), "does not match the index"),
 }
 
 
-@pytest.mark.parametrize(("path", "answer", "line"), FAULTS.values(), ids=FAULTS)
+@pytest.mark.parametrize(("path", "response", "line"), DOWNLOAD_FAILURES.values(), ids=DOWNLOAD_FAILURES)
 def test_failed_download_reports_cause_and_caches_nothing(
-    helm: Helm, charts: ChartRepository, path: str, answer: Answer, line: str
+    helm: Helm, charts: ChartRepository, path: str, response: InjectedResponse, line: str
 ) -> None:
-    charts.answers[path] = answer
-    assert failure(lambda: helm.chart(charts.url, "web", "1.2.3", quiet)).startswith(f"{charts.url}: {line}")
-    assert not [file for directory in (helm.cache.path, helm.work) for file in directory.rglob("*") if file.is_file()]
+    charts.responses[path] = response
+    message = error_message(lambda: helm.pull_chart(charts.url, "web", "1.2.3", quiet))
+    assert message.startswith(f"{charts.url}: ")
+    assert line in message
+    assert str(helm.work_dir) not in message
+    assert not [
+        file for directory in (helm.cache.path, helm.work_dir) for file in directory.rglob("*") if file.is_file()
+    ]
 
 
 @pytest.mark.parametrize("path", ["/index.yaml", "/web-1.2.3.tgz"])
 def test_download_from_slow_repository_times_out(
     helm: Helm, charts: ChartRepository, monkeypatch: pytest.MonkeyPatch, path: str
 ) -> None:
-    charts.answers[path] = Answer(seconds=30)
-    expire_when(monkeypatch, lambda: path in charts.paths())
-    impatient = Helm(Program("helm", helm.program.path, 1, quiet), helm.cache, helm.work)
-    text = failure(lambda: impatient.chart(charts.url, "web", "1.2.3", quiet))
+    charts.responses[path] = InjectedResponse(delay=30)
+    expire_when(monkeypatch, lambda: path in charts.requested_paths())
+    impatient = Helm(Executable("helm", helm.binary.path, 1, quiet), helm.cache, helm.work_dir)
+    text = error_message(lambda: impatient.pull_chart(charts.url, "web", "1.2.3", quiet))
     assert text.startswith(f"{charts.url}: helm ")
-    assert text.endswith(" did not end within 1 s. See addon_program_seconds.")
+    assert "addon_command_timeout" in text
 
 
 def test_reports_unreachable_chart_repository(helm: Helm) -> None:
-    text = failure(lambda: helm.chart("http://127.0.0.1:1", "web", "1.2.3", quiet))
-    assert text == "http://127.0.0.1:1: can't be reached: connection refused. Check the URL, the network and the proxy."
+    text = error_message(lambda: helm.pull_chart("http://127.0.0.1:1", "web", "1.2.3", quiet))
+    assert text.startswith("http://127.0.0.1:1: ")
+    assert "connection refused" in text
 
 
 @pytest.mark.parametrize("url", ["http://charts.example.com", "oci://charts.example.com/charts"])
 def test_rejects_http_and_oci_repositories_without_running_helm(helm: Helm, started: list[str], url: str) -> None:
-    assert failure(lambda: helm.chart(url, "web", "1.2.3", quiet)) == (
-        f"{url}: charts can be had from https:// only in this version. Use its chart repository."
+    assert error_message(lambda: helm.pull_chart(url, "web", "1.2.3", quiet)) == (
+        f"{url}: only https:// chart repositories are supported. Use an https:// URL."
     )
     assert not started
 
 
 def test_accepts_archive_without_index_digest_only_if_intact(helm: Helm, charts: ChartRepository) -> None:
-    index = charts.folder / "index.yaml"
+    index = charts.directory / "index.yaml"
     index.write_text("".join(line for line in index.read_text().splitlines(keepends=True) if "digest:" not in line))
-    charts.answers["/web-1.2.3.tgz"] = Answer(content=b"<html>")
-    assert failure(lambda: helm.chart(charts.url, "web", "1.2.3", quiet)) == (
-        f"{charts.url}: the archive of web 1.2.3 is broken"
-    )
-    charts.answers.clear()
-    assert helm.chart(charts.url, "web", "1.2.3", quiet)
+    charts.responses["/web-1.2.3.tgz"] = InjectedResponse(content=b"<html>")
+    assert "is corrupt" in error_message(lambda: helm.pull_chart(charts.url, "web", "1.2.3", quiet))
+    charts.responses.clear()
+    assert helm.pull_chart(charts.url, "web", "1.2.3", quiet)
 
 
 # Credentials
@@ -208,17 +212,17 @@ def test_accepts_archive_without_index_digest_only_if_intact(helm: Helm, charts:
 def test_download_uses_credentials_from_user_repository_config(
     helm: Helm, charts: ChartRepository, tmp_path: Path
 ) -> None:
-    charts.login = ("reader", "sesame")
-    log_in(tmp_path, f"{charts.url}/", username="reader", password="wrong-word")
-    text = failure(lambda: helm.chart(charts.url, "web", "1.2.3", quiet))
-    assert text.startswith(f"{charts.url}: wants a login that it accepts (401 Unauthorized)")
+    charts.credentials = ("reader", "sesame")
+    add_repository(tmp_path, f"{charts.url}/", username="reader", password="wrong-word")
+    text = error_message(lambda: helm.pull_chart(charts.url, "web", "1.2.3", quiet))
+    assert "401 Unauthorized" in text
     assert "wrong-word" not in text
-    log_in(tmp_path, f"{charts.url}/", **LOGIN)
-    assert helm.chart(charts.url, "web", "1.2.3", quiet)
+    add_repository(tmp_path, f"{charts.url}/", **CREDENTIALS)
+    assert helm.pull_chart(charts.url, "web", "1.2.3", quiet)
 
 
 @pytest.mark.parametrize(
-    ("everywhere", "redirect", "sent"),
+    ("pass_all", "redirect", "sent"),
     [
         (False, False, [("127.0.0.1", BASIC), ("localhost", None)]),
         (True, False, [("127.0.0.1", BASIC), ("localhost", BASIC)]),
@@ -230,35 +234,37 @@ def test_sends_credentials_to_other_hosts_only_with_pass_credentials_all(
     helm: Helm,
     charts: ChartRepository,
     tmp_path: Path,
-    everywhere: bool,
+    pass_all: bool,
     redirect: bool,
     sent: list[tuple[str, str | None]],
 ) -> None:
-    log_in(tmp_path, charts.url, **LOGIN, pass_credentials_all=everywhere)
+    add_repository(tmp_path, charts.url, **CREDENTIALS, pass_credentials_all=pass_all)
     if redirect:
-        charts.answers["/web-1.2.3.tgz"] = Answer(redirect=f"{charts.other_url}/moved.tgz")
-        (charts.folder / "moved.tgz").write_bytes((charts.folder / "web-1.2.3.tgz").read_bytes())
+        charts.responses["/web-1.2.3.tgz"] = InjectedResponse(redirect=f"{charts.other_url}/moved.tgz")
+        (charts.directory / "moved.tgz").write_bytes((charts.directory / "web-1.2.3.tgz").read_bytes())
     else:
         charts.index(charts.other_url)
-    assert helm.chart(charts.url, "web", "1.2.3", quiet)
+    assert helm.pull_chart(charts.url, "web", "1.2.3", quiet)
     assert [(request.host, request.headers["Authorization"]) for request in charts.requests] == sent
 
 
 def test_does_not_send_credentials_of_another_repository(helm: Helm, charts: ChartRepository, tmp_path: Path) -> None:
-    log_in(tmp_path, f"{charts.url}/private", **LOGIN)
-    helm.chart(charts.url, "web", "1.2.3", quiet)
+    add_repository(tmp_path, f"{charts.url}/private", **CREDENTIALS)
+    helm.pull_chart(charts.url, "web", "1.2.3", quiet)
     assert {request.headers["Authorization"] for request in charts.requests} == {None}
 
 
 @pytest.mark.parametrize(
     ("text", "line"),
-    [("- a\n", ": is no list of chart repositories. See helm repo list."), ("a: b: c\n", ":1: not valid YAML:")],
+    [("- a\n", ": the file is not a valid Helm repository"), ("a: b: c\n", ":1: ")],
 )
 def test_reports_invalid_user_repository_config(helm: Helm, tmp_path: Path, text: str, line: str) -> None:
     file = tmp_path / "config/helm/repositories.yaml"
     file.parent.mkdir(parents=True)
     file.write_text(text)
-    assert failure(lambda: helm.chart("http://127.0.0.1:1", "web", "1.2.3", quiet)).startswith(f"{file}{line}")
+    assert error_message(lambda: helm.pull_chart("http://127.0.0.1:1", "web", "1.2.3", quiet)).startswith(
+        f"{file}{line}"
+    )
 
 
 @pytest.mark.parametrize("text", ["", "apiVersion: ''\n", "repositories: null\n"])
@@ -268,29 +274,29 @@ def test_accepts_user_config_without_repositories(
     file = tmp_path / "config/helm/repositories.yaml"
     file.parent.mkdir(parents=True)
     file.write_text(text)
-    assert helm.chart(charts.url, "web", "1.2.3", quiet)
+    assert helm.pull_chart(charts.url, "web", "1.2.3", quiet)
 
 
 @pytest.mark.parametrize("variable", ["HELM_REPOSITORY_CONFIG", "HELM_CONFIG_HOME"])
 def test_finds_user_repository_config_through_helm_variables(
     helm: Helm, charts: ChartRepository, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variable: str
 ) -> None:
-    log_in(tmp_path, charts.url, **LOGIN)
-    folder = (tmp_path / "config/helm").rename(tmp_path / "moved")
-    monkeypatch.setenv(variable, str(folder / "repositories.yaml" if variable.endswith("CONFIG") else folder))
-    helm.chart(charts.url, "web", "1.2.3", quiet)
+    add_repository(tmp_path, charts.url, **CREDENTIALS)
+    directory = (tmp_path / "config/helm").rename(tmp_path / "moved")
+    monkeypatch.setenv(variable, str(directory / "repositories.yaml" if variable.endswith("CONFIG") else directory))
+    helm.pull_chart(charts.url, "web", "1.2.3", quiet)
     assert {request.headers["Authorization"] for request in charts.requests} == {BASIC}
 
 
 def test_passes_credentials_in_private_temporary_file(helm: Helm, charts: ChartRepository, tmp_path: Path) -> None:
-    log_in(tmp_path, charts.url, **LOGIN)
+    add_repository(tmp_path, charts.url, **CREDENTIALS)
     script, log = tmp_path / "helm.sh", tmp_path / "log"
     script.write_text(
         f'#!/bin/sh\nstat -c %a "$HELM_REPOSITORY_CONFIG" "$(dirname "$HELM_REPOSITORY_CONFIG")" >> {log}\n'
-        f'echo "$@" >> {log}\nexec {helm.program.path} "$@"\n'
+        f'echo "$@" >> {log}\nexec {helm.binary.path} "$@"\n'
     )
     script.chmod(0o755)
-    Helm(Program("helm", script, 60, quiet), helm.cache, helm.work).chart(charts.url, "web", "1.2.3", quiet)
+    Helm(Executable("helm", script, 60, quiet), helm.cache, helm.work_dir).pull_chart(charts.url, "web", "1.2.3", quiet)
     lines = log.read_text().splitlines()
     assert lines[:3] == ["600", "700", "repo update"]
     assert "sesame" not in log.read_text()
@@ -320,8 +326,8 @@ HOOK = "---\napiVersion: v1\nkind: Pod\nmetadata:\n  name: h\n  annotations: {he
 CRD = "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: x}\n"
 
 
-def rendered(helm: Helm, chart: Path, cluster: ClusterFacts = CLUSTER, *values: Path) -> Any:
-    return helm.template(chart, release="rel", namespace="ns", values_files=values, cluster=cluster)
+def render_chart(helm: Helm, chart: Path, cluster: Capabilities = CLUSTER, *values: Path) -> Any:
+    return helm.template(chart, release_name="rel", namespace="ns", values_files=values, capabilities=cluster)
 
 
 @pytest.mark.parametrize("upgrade", [False, True])
@@ -331,8 +337,8 @@ def test_template_gets_release_capabilities_and_values(helm: Helm, tmp_path: Pat
     files[0].write_text("a: 2\nb: 2\n")
     files[1].write_text('{"b": "y", "on": "no"}')
     served = frozenset(f"g{number}.example.com/v1/Kind" for number in range(700))
-    output = rendered(helm, chart, ClusterFacts("v1.33.7", served, upgrade), *files)
-    ((item,), _) = read_helm_output(output.text, "web")
+    output = render_chart(helm, chart, Capabilities("v1.33.7", served, upgrade), *files)
+    ((item,), _) = parse_helm_output(output.stdout, "web")
     assert item.manifest["metadata"] == {"name": "rel", "namespace": "ns"}
     assert item.manifest["data"] == {
         "version": "v1.33.7",
@@ -351,24 +357,23 @@ def test_template_gets_release_capabilities_and_values(helm: Helm, tmp_path: Pat
 def test_template_skips_invalid_api_version_names(helm: Helm, tmp_path: Path) -> None:
     chart = write_chart(tmp_path, "web", "1.2.3", {"templates/a.yaml": SETTINGS})
     served = frozenset({"g0.example.com/v1/Kind", "a\0b/v1", "a\nb/v1", "x,other.example.com/v1", ""})
-    ((item,), _) = read_helm_output(rendered(helm, chart, ClusterFacts("v1.37.2", served)).text, "web")
+    ((item,), _) = parse_helm_output(render_chart(helm, chart, Capabilities("v1.37.2", served)).stdout, "web")
     assert (item.manifest["data"]["first"], item.manifest["data"]["other"]) == ("true", "false")
 
 
 def test_template_includes_crds_and_hooks_and_reports_warnings(helm: Helm, tmp_path: Path) -> None:
     hooks = "".join(HOOK.replace("HOOK", events) for events in ("post-install,test", "test", "crd-install"))
     files = {"crds/x.yaml": CRD, "templates/a.yaml": CONFIG_MAP + hooks, "Chart.yaml": "deprecated: true\n"}
-    output = rendered(helm, write_chart(tmp_path, "web", "1.2.3", files))
-    assert [(item.manifest["kind"], item.source) for item in read_helm_output(output.text, "web")[0]] == [
+    output = render_chart(helm, write_chart(tmp_path, "web", "1.2.3", files))
+    assert [(item.manifest["kind"], item.source) for item in parse_helm_output(output.stdout, "web")[0]] == [
         ("CustomResourceDefinition", "web/crds/x.yaml"),
         ("ConfigMap", "web/templates/a.yaml, document 1"),
         ("Pod", "web/templates/a.yaml, document 2"),
         ("Pod", "web/templates/a.yaml, document 3"),
     ]
-    assert warnings_of(output.errors) == [
-        "the chart is deprecated",
-        "an object with the unknown hook crd-install is left out, as Helm does",
-    ]
+    deprecated, unknown_hook = parse_helm_warnings(output.stderr)
+    assert "chart is deprecated" in deprecated
+    assert "crd-install" in unknown_hook
 
 
 def test_helm_ignores_user_environment(
@@ -379,16 +384,16 @@ def test_helm_ignores_user_environment(
         monkeypatch.setenv(name, str(tmp_path / "nothing"))
     monkeypatch.setenv("HELM_DEBUG", "true")
     monkeypatch.setenv("HELM_KUBEAPISERVER", "https://127.0.0.1:1")
-    helm.chart(charts.url, "web", "1.2.3", quiet)
-    output = rendered(helm, charts.folder / "web-1.2.3.tgz")
-    assert output.text == f"---\n# Source: web/templates/a.yaml\n{CONFIG_MAP}"
-    assert output.errors == ""
+    helm.pull_chart(charts.url, "web", "1.2.3", quiet)
+    output = render_chart(helm, charts.directory / "web-1.2.3.tgz")
+    assert output.stdout == f"---\n# Source: web/templates/a.yaml\n{CONFIG_MAP}"
+    assert output.stderr == ""
 
 
 TEMPLATES = {
-    "fail": ('{{ fail (printf "%s is weak" .Values.word) }}', "web/templates/a.yaml:1: … is weak. Correct the values."),
-    "range": ("{{ range .Values.word }}{{ end }}", "web/templates/a.yaml:1: range can't iterate over this value"),
-    "text": ("a: b: c", "web/templates/a.yaml: renders no valid YAML: mapping values are not allowed"),
+    "fail": ('{{ fail (printf "%s is weak" .Values.word) }}', r"web/templates/a\.yaml:1: … is weak"),
+    "range": ("{{ range .Values.word }}{{ end }}", r"web/templates/a\.yaml:1: .* range can't iterate over …"),
+    "yaml": ("a: b: c", r"web: YAML parse error on web/templates/a\.yaml: .* mapping values are not allowed"),
 }
 
 
@@ -399,32 +404,37 @@ def test_render_error_names_template_and_redacts_secrets(helm: Helm, tmp_path: P
     chart = write_chart(tmp_path, "web", "1.2.3", {"templates/a.yaml": template})
 
     def render() -> None:
-        helm.template(chart, release="rel", namespace="ns", values_files=[values], cluster=CLUSTER, secrets={"sesame"})
+        helm.template(
+            chart, release_name="rel", namespace="ns", values_files=[values], capabilities=CLUSTER, secrets={"sesame"}
+        )
 
-    assert failure(render).startswith(line)
+    message = error_message(render)
+    assert re.match(line, message)
+    assert "sesame" not in message
 
 
 def test_render_error_names_chart_without_local_paths(helm: Helm, tmp_path: Path) -> None:
     chart = write_chart(tmp_path, "web", "1.2.3", {"values.schema.json": '{"required": ["a"]}'})
-    assert failure(lambda: rendered(helm, chart)) == (
-        "web: the values do not fit the schema of web: missing property 'a'. Correct the values."
-    )
-    archive = tmp_path / "web-1.2.3.tgz"
+    archive, values = tmp_path / "web-1.2.3.tgz", tmp_path / "list.yaml"
     archive.write_bytes(b"<html>")
-    assert failure(lambda: rendered(helm, archive)).startswith("web-1.2.3: is no whole chart archive")
-    (tmp_path / "list.yaml").write_text("- a\n")
-    assert failure(lambda: rendered(helm, chart, CLUSTER, tmp_path / "list.yaml")) == (
-        "list.yaml: is no mapping. Correct the file."
-    )
-    assert failure(lambda: rendered(helm, tmp_path / "nix")).startswith('nix: helm can\'t render the chart: path "nix"')
+    values.write_text("- a\n")
+    messages = {
+        r"web: values don't meet .* missing property 'a'": error_message(lambda: render_chart(helm, chart)),
+        r"web-1\.2\.3: .* gzipped archive": error_message(lambda: render_chart(helm, archive)),
+        r"web: failed to parse list\.yaml: ": error_message(lambda: render_chart(helm, chart, CLUSTER, values)),
+        r'nix: path "nix"': error_message(lambda: render_chart(helm, tmp_path / "nix")),
+    }
+    for pattern, message in messages.items():
+        assert re.match(pattern, message)
+        assert str(tmp_path) not in message
 
 
 # Dependencies
 
 
-def depending(tmp_path: Path, *dependencies: str, **charts: str) -> Path:
-    """Write a chart with these ``dependencies`` entries, and with these charts and versions in ``charts/``."""
-    lines = "".join(f"- {{{one}}}\n" for one in dependencies)
+def write_chart_with_dependencies(tmp_path: Path, *dependencies: str, **charts: str) -> Path:
+    """Write a chart with these `dependencies` entries, and with these charts and versions in `charts/`."""
+    lines = "".join(f"- {{{entry}}}\n" for entry in dependencies)
     chart = write_chart(tmp_path, "web", "1.2.3", {"Chart.yaml": f"dependencies:\n{lines}" if lines else ""})
     for name, version in charts.items():
         write_chart(chart / "charts", name, version, {})
@@ -435,7 +445,7 @@ LONG = "long-" * 20 + "name"
 
 
 @pytest.mark.parametrize(
-    ("dependency", "there", "status"),
+    ("dependency", "vendored", "status"),
     [
         ("name: db, version: 0.1.x, repository: 'https://x.io'", {"db": "0.1.2"}, None),
         ("name: db, version: '>=0.1, <2', repository: ''", {"db": "0.1.2"}, None),
@@ -443,45 +453,45 @@ LONG = "long-" * 20 + "name"
         ("name: db, version: 0.1.x, repository: 'https://x.io'", {"db": "0.2.0"}, "wrong version"),
         (f"name: {LONG}, version: 0.1.x", {LONG: "0.2.0"}, "wrong version"),
         ("name: db, version: 0.1.x, repository: 'file://../db'", {}, "missing"),
-        ("name: db, version: is none", {"db": "0.1.0"}, "invalid version"),
+        ("name: db, version: not valid", {"db": "0.1.0"}, "invalid version"),
     ],
 )
 def test_dependency_check_reports_missing_or_mismatched_dependency(
-    helm: Helm, tmp_path: Path, started: list[str], dependency: str, there: dict[str, str], status: str | None
+    helm: Helm, tmp_path: Path, started: list[str], dependency: str, vendored: dict[str, str], status: str | None
 ) -> None:
-    chart, name = depending(tmp_path, dependency, **there), LONG if LONG in dependency else "db"
+    chart, name = write_chart_with_dependencies(tmp_path, dependency, **vendored), LONG if LONG in dependency else "db"
     if status is None:
         helm.check_dependencies(chart, [name])
     else:
-        assert failure(lambda: helm.check_dependencies(chart, [name])) == (
-            f"web/Chart.yaml: the dependency {name} is not as it should be in charts/: {status}. "
+        assert error_message(lambda: helm.check_dependencies(chart, [name])) == (
+            f"web/Chart.yaml: dependency {name} in charts/ does not match Chart.yaml: {status}. "
             "Run helm dependency update, and commit Chart.lock or charts/."
         )
     assert started == ["helm dependency"]
 
 
 def test_dependency_check_reports_dependency_unknown_to_helm(helm: Helm, tmp_path: Path) -> None:
-    chart = depending(tmp_path)
-    assert "the dependency db is not as it should be in charts/: not known to helm" in (
-        failure(lambda: helm.check_dependencies(chart, ["db"]))
-    )
+    chart = write_chart_with_dependencies(tmp_path)
+    assert "not listed by helm" in (error_message(lambda: helm.check_dependencies(chart, ["db"])))
 
 
 def test_dependency_check_allows_two_aliased_versions_of_one_chart(
     helm: Helm, tmp_path: Path, charts: ChartRepository
 ) -> None:
-    entries = [f"name: web, alias: w{place}, version: {version}" for place, version in enumerate(("1.2.3", "1.3.0"))]
-    chart = depending(tmp_path, *entries)
+    entries = [f"name: web, alias: w{index}, version: {version}" for index, version in enumerate(("1.2.3", "1.3.0"))]
+    chart = write_chart_with_dependencies(tmp_path, *entries)
     (chart / "charts").mkdir()
-    for file in charts.folder.glob("web-*.tgz"):
+    for file in charts.directory.glob("web-*.tgz"):
         shutil.copy(file, chart / "charts")
     helm.check_dependencies(chart, ["web"])
-    assert len(read_helm_output(rendered(helm, chart).text, "web")[0]) == 2
-    one = depending(tmp_path / "one", entries[0])
-    shutil.copytree(chart / "charts", one / "charts")
-    assert "too many matches" in failure(lambda: helm.check_dependencies(one, ["web"]))
+    assert len(parse_helm_output(render_chart(helm, chart).stdout, "web")[0]) == 2
+    single = write_chart_with_dependencies(tmp_path / "single", entries[0])
+    shutil.copytree(chart / "charts", single / "charts")
+    assert "too many matches" in error_message(lambda: helm.check_dependencies(single, ["web"]))
 
 
 def test_dependency_check_reports_invalid_chart_yaml(helm: Helm, tmp_path: Path) -> None:
-    chart = depending(tmp_path, "name: [db]")
-    assert failure(lambda: helm.check_dependencies(chart, ["db"])).startswith(("Chart.yaml: ", "web/Chart.yaml: "))
+    chart = write_chart_with_dependencies(tmp_path, "name: [db]")
+    assert error_message(lambda: helm.check_dependencies(chart, ["db"])).startswith(
+        ("web: cannot load Chart.yaml", "web/Chart.yaml: ")
+    )

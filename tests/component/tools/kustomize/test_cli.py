@@ -8,46 +8,48 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheFolder
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import CacheDirectory
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import RenderError
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Program
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import ClusterFacts
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.executable import Executable
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import Capabilities
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.kustomize.cli import Kustomize
-from tests.support.ending import that_ends
-from tests.support.loopback import Exchange, Loopback
+from tests.support.ending import assert_terminates
+from tests.support.loopback import Exchange, LoopbackServer
 
 CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {k: v}\n"
 BASE = {"base/kustomization.yaml": "resources: [cm.yaml]", "base/cm.yaml": CONFIG_MAP}
 
 
 @pytest.fixture
-def kustomize(programs: dict[str, Path], tmp_path: Path) -> Kustomize:
+def kustomize(binary_paths: dict[str, Path], tmp_path: Path) -> Kustomize:
     calls: list[str] = []
-    program = Program.find("kustomize", str(programs["kustomize"]), 60, calls.append)
-    return Kustomize(program, CacheFolder.open(str(tmp_path / "cache")))
+    binary = Executable.find("kustomize", str(binary_paths["kustomize"]), 60, calls.append)
+    return Kustomize(binary, CacheDirectory.open(str(tmp_path / "cache")))
 
 
-def built(
+def build(
     kustomize: Kustomize,
     tmp_path: Path,
     files: Mapping[str, str],
-    may: frozenset[str] = frozenset(),
+    features: frozenset[str] = frozenset(),
     helm: Path | None = None,
 ) -> str:
-    """Write the files and build the kustomization ``over``."""
+    """Write the files and build the kustomization `over`."""
     root, work = tmp_path / "root", tmp_path / "work"
     work.mkdir()
     for name, content in files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(content)
-    return kustomize.build(root, "over", work=work, may=may, helm=helm, cluster=ClusterFacts("v1.37.0")).text
+    return kustomize.build(
+        root, "over", work_dir=work, features=features, helm_path=helm, capabilities=Capabilities("v1.37.0")
+    ).stdout
 
 
 def test_caches_kustomize_version(kustomize: Kustomize, versions: dict[str, str]) -> None:
     calls: list[str] = []
-    again = Kustomize(Program("kustomize", kustomize.program.path, 60, calls.append), kustomize.cache)
-    assert kustomize.version() == versions["kustomize"]
-    assert again.version() == versions["kustomize"]
+    second = Kustomize(Executable("kustomize", kustomize.binary.path, 60, calls.append), kustomize.cache)
+    assert kustomize.get_version() == versions["kustomize"]
+    assert second.get_version() == versions["kustomize"]
     assert calls == []
 
 
@@ -55,101 +57,104 @@ def test_rejects_binary_that_is_not_kustomize(tmp_path: Path) -> None:
     path = tmp_path / "kustomize"
     path.write_text("#!/bin/sh\necho hello\n")
     path.chmod(path.stat().st_mode | stat.S_IXUSR)
-    other = Kustomize(Program("kustomize", path, 5, lambda call: None), CacheFolder.open(str(tmp_path / "cache")))
-    with pytest.raises(RenderError, match=r"kustomize does not tell its version. Give the path of kustomize itself as"):
-        other.version()
+    other = Kustomize(Executable("kustomize", path, 5, lambda call: None), CacheDirectory.open(str(tmp_path / "cache")))
+    with pytest.raises(RenderError, match=r"addon_kustomize"):
+        other.get_version()
 
 
 def test_builds_overlay(kustomize: Kustomize, tmp_path: Path) -> None:
-    text = built(kustomize, tmp_path, {**BASE, "over/kustomization.yaml": "resources: [../base]\nnamePrefix: x-"})
+    text = build(kustomize, tmp_path, {**BASE, "over/kustomization.yaml": "resources: [../base]\nnamePrefix: x-"})
     assert "name: x-a\n" in text
 
 
 @pytest.mark.parametrize(
-    ("over", "files", "message"),
+    ("over", "files", "subject", "message"),
     [
         ("resources: [../base, ../base]", {},
-         "over: ConfigMap a is there twice. Remove one, or set a namePrefix for one of its bases."),
-        ("resources: [../gone]", {}, "over: gone does not exist. Correct the path, or commit the file."),
-        ("resources: [gone.yaml]", {}, "over: over/gone.yaml does not exist. Correct the path, or commit the file."),
+         "over", "already registered id: ConfigMap.v1.[noGrp]/a.[noNs]. Remove or rename"),
+        ("resources: [../gone]", {}, "over", "lstat gone: no such file or directory. Correct the path"),
+        ("resources: [gone.yaml]", {}, "over", "lstat over/gone.yaml: no such file"),
         ("resources: [../mid]", {"mid/kustomization.yaml": "resources: [../base, gone.yaml]"},
-         "mid: mid/gone.yaml does not exist. Correct the path, or commit the file."),
+         "mid", "lstat mid/gone.yaml: no such file"),
         ("resources: [../top]",
          {"top/kustomization.yaml": "resources: [../mid]", "mid/kustomization.yaml": "resources: [bad.yaml]",
           "mid/bad.yaml": "a: b: c"},
-         "mid: bad.yaml is not valid YAML: mapping values are not allowed in this context. Correct the file."),
+         "mid", "mapping values are not allowed in this context in File: bad.yaml"),
         ("resources: [a.yaml]", {"over/a.yaml": "a: 1"},
-         "over: a.yaml is no Kubernetes object. Remove it from resources."),
+         "over", "'a.yaml': missing Resource metadata"),
         ("resources: [a.yaml]", {"over/a.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {labels: {a: s3cret}}"},
-         "over: a.yaml: Secret has no metadata.name. Give it one."),
+         "over", "'a.yaml': missing metadata.name in object {{v1 Secret} …"),
         ("resources: [a.yaml]", {"over/a.yaml": CONFIG_MAP + "  \nmetadata: {name: s3cret}"},
-         "over: a file has the key metadata twice in one mapping, in line 5. Remove one."),
+         "over", 'line 5: mapping key "metadata" already defined'),
         ("resources: [../none]", {"none/x.yaml": CONFIG_MAP},
-         "none: holds no kustomization. Add a kustomization.yaml that lists its files under resources."),
+         "none", "unable to find one of 'kustomization.yaml'"),
         ("resources: [../two]", {"two/kustomization.yaml": "{}", "two/Kustomization": "{}"},
-         "two: holds more than one kustomization. Keep one."),
-        ("kind: Kustomization", {}, "over: the kustomization says nothing. List files under resources."),
-        ("resourcess: [../base]", {}, "over: resourcess: unknown field of a kustomization. Correct its name."),
+         "two", "Found multiple kustomization files"),
+        ("kind: Kustomization", {}, "over", "kustomization.yaml is empty"),
+        ("resourcess: [../base]", {}, "over", 'unknown field "resourcess"'),
         ("resources: [../base]\nnamespace: 5", {},
-         "over: namespace: got number, string is needed. Quote it if it is text."),
+         "over", "Kustomization.namespace of type string"),
         ("resources: [../base]\ncomponents: [../base]", {},
-         "over: base is no component. List it under resources, or make it kind: Component."),
+         "over", "expected kind 'Component' for path 'base'"),
         ("resources: [../c]", {"c/kustomization.yaml": "kind: Component\nnamePrefix: a"},
-         "over: c is a component. List it under components."),
+         "over", "expected kind != 'Component' for path 'c'"),
         ("resources: [../base/cm.yaml]", {},
-         "over: base/cm.yaml is not in or below over. "
-         "Move the file there, or make its folder a base with a kustomization."),
-        ("resources: [..]", {}, "over: . is a base of itself, or of a folder in it. Remove it from resources."),
+         "over", "'base/cm.yaml' is not in or below 'over'. Move the file"),
+        ("resources: [..]", {}, "over", "cycle detected"),
         ("resources: [../base]\npatches:\n"
          "- patch: '{apiVersion: v1, kind: Secret, metadata: {name: b.c}, data: {p: s3cret}}'", {},
-         "over: patches: there is no Secret b.c to patch. "
-         "Correct kind, name and namespace of the patch, or list the object under resources."),
+         "over", "Secret.v1.[noGrp]/b.c.[noNs]. Check the kind"),
         ("resources: [../base]\npatches: [{patch: 's3cret: : x'}]", {},
-         "over: patches: a patch is neither a merge patch nor a JSON patch. Correct its YAML."),
+         "over", "unable to parse SM or JSON patch from [patch: …]. Write a"),
         ("resources: [../base]\npatches: [{path: p.yaml}]", {"over/p.yaml": "s3cret"},
-         "over: patches: p.yaml is neither a merge patch nor a JSON patch. Correct the file."),
+         "over", 'unable to parse SM or JSON patch from [path: "p.yaml"]'),
         ("""resources: [../base]\npatches: [{patch: '[{"op": "add", "path": "/data/p", "value": "s3cret"}]'}]""", {},
-         "over: patches: a JSON patch has no target. Add target."),
+         "over", "must specify a target for JSON patch"),
         ("resources: [../base]\npatches: [{path: p.yaml, patch: s3cret}]", {"over/p.yaml": ""},
-         "over: patches: an entry needs either patch or path. Give one of them."),
+         "over", "patch and path can't be set at the same time"),
         ("secretGenerator: [{name: x, literals: [s3cret]}]", {},
-         "over: literals: an entry is not of the form key=value. Correct it."),
+         "over", "literal sources …, expected key=value"),
         ("secretGenerator: [{name: x, literals: [a=s3cret, a=s3cret]}]", {},
-         "over: x gets the key a twice. Remove one."),
+         "over", "illegally repeats the key `a`"),
         ("generatorOptions: {disableNameSuffixHash: true}\nresources: [../base]\nconfigMapGenerator: [{name: a}]", {},
-         "over: ConfigMap a is generated, and is there already. Set behavior: merge or replace."),
+         "over", 'Name:"a", Namespace:""} exists'),
         ("configMapGenerator: [{name: a, behavior: merge}]", {},
-         "over: ConfigMap a is not there to merge with. Leave behavior out, or correct the name."),
+         "over", "does not exist; cannot merge or replace"),
         ("secretGenerator: [{name: a, files: [../base]}]", {},
-         "over: base is a folder, a file is needed. Name a file."),
+         "over", "'base' must resolve to a file"),
         ("resources: [../base]\nreplacements: [{source: {kind: Secret, name: x}, targets: [{select: {kind: X}}]}]", {},
-         "over: replacements: there is no Secret x to copy from. Correct source."),
+         "over", "nothing selected by Secret"),
         ("resources: [../base]\nreplacements:\n"
          "- {source: {kind: ConfigMap}, targets: [{select: {kind: ConfigMap}, fieldPaths: [a.b]}]}",
-         {}, "over: replacements: a target has no field a.b. Correct fieldPaths, or set options.create."),
+         {}, "over", 'unable to find field "a.b"'),
         ("resources: [../base]\nreplicas: [{name: x, count: 1}]", {},
-         "over: replicas: there is no workload x. Correct its name."),
+         "over", "resource with name x does not match"),
         ("resources: [a.yaml]\nlabels: [{pairs: {a: b}}]",
          {"over/a.yaml": "apiVersion: v1\nkind: Secret\nmetadata: {name: x, labels: s3cret}"},
-         "over: a field has another shape than kustomize expects: expected MappingNode but got ScalarNode. "
-         "Correct the object."),
+         "over", "expected MappingNode but got ScalarNode"),
         ("helmCharts: [{name: x, valuesInline: {password: s3cret}}]", {},
-         "over: helmCharts: helm may not be run. Remove it, or add helm to addon_kustomize_allow."),
+         "over", 'must specify --enable-helm. Add "helm" to addon_kustomize_allow'),
         ("generators: ['{apiVersion: x/v1, kind: Mine, metadata: {name: a}, spec: s3cret}']", {},
-         "over: Mine is a plugin, which may not be run. Remove it, or add plugins to addon_kustomize_allow."),
+         "over", "plugin 'Mine'. Add \"plugins\" to addon_kustomize_allow"),
+        ("resources: [../base]\ncomponents: [../c]",
+         {"c/kustomization.yaml": "kind: Component\ncomponents: [../d]",
+          "d/kustomization.yaml": "kind: Component\npatches: [{patch: 's3cret: : `s3cret`'}]"},
+         "d", "unable to parse SM or JSON patch from [patch: …]"),
         ("crds: [c]", {"over/c": ""},
-         "over: kustomize crashed. Look for an empty file, of crds for example."),
+         "over", "panic: runtime error"),
         ("resources: [../base]\nsortOptions: {order: x}", {},
-         "over: the field 'sortOptions.order' must be one of [fifo, legacy]. "
-         "Run kustomize build in a checkout to see all of it."),
+         "over", "must be one of [fifo, legacy]. Run kustomize build"),
     ],
 )  # fmt: skip
-def test_converts_build_error_to_one_line_with_hint(
-    kustomize: Kustomize, tmp_path: Path, over: str, files: dict[str, str], message: str
+def test_reports_redacted_upstream_build_error(
+    kustomize: Kustomize, tmp_path: Path, over: str, files: dict[str, str], subject: str, message: str
 ) -> None:
     with pytest.raises(RenderError) as caught:
-        built(kustomize, tmp_path, {**BASE, **files, "over/kustomization.yaml": over})
-    assert str(caught.value) == message
+        build(kustomize, tmp_path, {**BASE, **files, "over/kustomization.yaml": over})
+    text = str(caught.value)
+    assert caught.value.subject == subject
+    assert message in text
+    assert not [part for part in ("s3cret", str(tmp_path), "0x") if part in text]
 
 
 # Isolation, which must also hold if the kustomization was not validated first
@@ -158,14 +163,14 @@ def test_converts_build_error_to_one_line_with_hint(
 @pytest.fixture
 def loopback() -> Iterator[tuple[str, list[str]]]:
     """Return the URL of a server and the list of requested paths."""
-    asked: list[str] = []
+    requested: list[str] = []
 
-    def answer(request: Exchange) -> None:
-        asked.append(request.path)
+    def respond(request: Exchange) -> None:
+        requested.append(request.path)
         request.reply(200, CONFIG_MAP.encode())
 
-    with Loopback(answer) as server:
-        yield f"{server.url}/x", asked
+    with LoopbackServer(respond) as server:
+        yield f"{server.url}/x", requested
 
 
 REMOTE_FILES = [
@@ -193,31 +198,31 @@ REMOTE_FILES = [
 def test_rejects_loopback_url_without_sending_request(
     kustomize: Kustomize, tmp_path: Path, loopback: tuple[str, list[str]], over: str
 ) -> None:
-    url, asked = loopback
-    with pytest.raises(RenderError, match=r"^over/kustomization.yaml: names something outside of the repository"):
-        built(kustomize, tmp_path, {"over/kustomization.yaml": over.replace("URL", url)})
-    assert asked == []
+    url, requested = loopback
+    with pytest.raises(RenderError, match=r"^over/kustomization.yaml: the file references a URL"):
+        build(kustomize, tmp_path, {"over/kustomization.yaml": over.replace("URL", url)})
+    assert requested == []
 
 
 def test_fetches_url_when_remote_is_allowed(
     kustomize: Kustomize, tmp_path: Path, loopback: tuple[str, list[str]]
 ) -> None:
-    url, asked = loopback
-    assert "name: a\n" in built(
+    url, requested = loopback
+    assert "name: a\n" in build(
         kustomize, tmp_path, {"over/kustomization.yaml": f"resources: [{url}]"}, frozenset({"remote"})
     )
-    assert asked == ["/x"]
+    assert requested == ["/x"]
 
 
 def test_rejects_url_in_plugin_configuration(
     kustomize: Kustomize, tmp_path: Path, loopback: tuple[str, list[str]]
 ) -> None:
-    url, asked = loopback
+    url, requested = loopback
     configuration = f"apiVersion: builtin\nkind: PatchTransformer\nmetadata: {{name: a}}\npath: {url}\n"
     files = {**BASE, "over/t": configuration, "over/kustomization.yaml": "resources: [../base]\ntransformers: [t]"}
-    with pytest.raises(RenderError, match=r"^over/t: names something outside of the repository"):
-        built(kustomize, tmp_path, files)
-    assert asked == []
+    with pytest.raises(RenderError, match=r"^over/t: the file references a URL"):
+        build(kustomize, tmp_path, files)
+    assert requested == []
 
 
 @pytest.mark.parametrize(
@@ -234,7 +239,7 @@ def test_rejects_url_in_plugin_configuration(
 def test_allows_urls_in_data_fields(kustomize: Kustomize, tmp_path: Path, over: str) -> None:
     (tmp_path / "outside").mkdir()
     builtin = "apiVersion: v1\nkind: Pod\nmetadata: {name: builtin}\nspec: {containers: [{args: ['http://x/builtin']}]}"
-    assert built(kustomize, tmp_path, {**BASE, "over/builtin.yaml": builtin, "over/kustomization.yaml": over})
+    assert build(kustomize, tmp_path, {**BASE, "over/builtin.yaml": builtin, "over/kustomization.yaml": over})
 
 
 @pytest.mark.parametrize(
@@ -253,8 +258,8 @@ def test_rejects_directory_outside_repository(kustomize: Kustomize, tmp_path: Pa
     outside.mkdir()
     (outside / "kustomization.yaml").write_text("resources: [cm.yaml]")
     (outside / "cm.yaml").write_text(CONFIG_MAP)
-    with pytest.raises(RenderError, match=r"^over/kustomization.yaml: names something outside of the repository"):
-        built(kustomize, tmp_path, {"over/kustomization.yaml": over})
+    with pytest.raises(RenderError, match=r"^over/kustomization.yaml: the file references a URL"):
+        build(kustomize, tmp_path, {"over/kustomization.yaml": over})
 
 
 @pytest.mark.parametrize(
@@ -277,12 +282,12 @@ def test_runs_git_for_remote_base_only_when_allowed(
     git.chmod(0o755)
     monkeypatch.setenv("PATH", str(git.parent))
     over = f"resources: ['{base.replace('/ROOT', str(tmp_path / 'root'))}']"
-    with pytest.raises(RenderError, match=r"^over: names a remote base or file"):
-        built(kustomize, tmp_path, {**BASE, "over/kustomization.yaml": over})
+    with pytest.raises(RenderError, match=r'^over: .* Add "remote" to addon_kustomize_allow'):
+        build(kustomize, tmp_path, {**BASE, "over/kustomization.yaml": over})
     assert not log.exists()
     (tmp_path / "work").rmdir()
     with pytest.raises(RenderError):
-        built(kustomize, tmp_path, {}, frozenset({"remote"}))
+        build(kustomize, tmp_path, {}, frozenset({"remote"}))
     assert log.exists()
 
 
@@ -302,7 +307,7 @@ def test_helm_under_kustomize_inherits_only_proxy_settings(
     helm.chmod(0o755)
     files = {"over/kustomization.yaml": "helmCharts: [{name: c}]", "over/charts/c/values.yaml": ""}
     with pytest.raises(RenderError):
-        built(kustomize, tmp_path, files, frozenset({"helm"}), helm)
+        build(kustomize, tmp_path, files, frozenset({"helm"}), helm)
     environment = (tmp_path / "environment").read_text()
     assert "proxy:1" in environment
     assert not [name for name in ("HTTP_PROXY=", "KUBECONFIG", "HELM_PLUGINS", "HOME='/h'") if name in environment]
@@ -313,8 +318,8 @@ def test_rejects_symlink_to_file_outside_repository(kustomize: Kustomize, tmp_pa
     (tmp_path / "root/over/pw").symlink_to("/etc/passwd")
     (tmp_path / "root/over/etc").symlink_to("/etc")
     for path in ("pw", "etc/passwd"):
-        with pytest.raises(RenderError, match=r"is not in or below over"):
-            built(
+        with pytest.raises(RenderError, match=r"is not in or below 'over'"):
+            build(
                 kustomize,
                 tmp_path,
                 {"over/kustomization.yaml": f"configMapGenerator: [{{name: x, files: [{path}]}}]"},
@@ -329,18 +334,18 @@ def bomb(last: str) -> str:
     return "\n".join(levels)
 
 
-@pytest.mark.parametrize("more", ["", "\n? *a12\n: x", "\n? [*a12]\n: x"])
-def test_yaml_alias_bomb_does_not_hang_build(kustomize: Kustomize, tmp_path: Path, more: str) -> None:
-    with that_ends(), pytest.raises(RenderError, match=r"^over: "):
-        built(kustomize, tmp_path, {"over/kustomization.yaml": bomb("x") + more})
+@pytest.mark.parametrize("suffix", ["", "\n? *a12\n: x", "\n? [*a12]\n: x"])
+def test_yaml_alias_bomb_does_not_hang_build(kustomize: Kustomize, tmp_path: Path, suffix: str) -> None:
+    with assert_terminates(), pytest.raises(RenderError, match=r"^over: "):
+        build(kustomize, tmp_path, {"over/kustomization.yaml": bomb("x") + suffix})
 
 
 def test_rejects_url_reached_through_yaml_alias(kustomize: Kustomize, tmp_path: Path) -> None:
     over = "namePrefix: &x http://127.0.0.1/x\nresources: [*x]"
-    with pytest.raises(RenderError, match=r"^over/kustomization.yaml: names something outside of the repository"):
-        built(kustomize, tmp_path, {"over/kustomization.yaml": over})
+    with pytest.raises(RenderError, match=r"^over/kustomization.yaml: the file references a URL"):
+        build(kustomize, tmp_path, {"over/kustomization.yaml": over})
 
 
 def test_overlong_path_is_render_error(kustomize: Kustomize, tmp_path: Path) -> None:
     with pytest.raises(RenderError, match=r"^over: "):
-        built(kustomize, tmp_path, {"over/kustomization.yaml": f"resources: [../../{'x' * 5000}]"})
+        build(kustomize, tmp_path, {"over/kustomization.yaml": f"resources: [../../{'x' * 5000}]"})

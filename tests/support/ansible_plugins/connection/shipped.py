@@ -6,7 +6,7 @@ from ansible.plugins.connection.local import Connection as LocalConnection
 
 DOCUMENTATION = """
 name: shipped
-short_description: The local connection, for modules that are to be shipped
+short_description: Local connection that makes Ansible ship modules
 version_added: 0.1.0
 description:
   - Behaves like P(ansible.builtin.local#connection).

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.commands.adopt.handover import letting_go
+from ansible_collections.rendimiento.addons.plugins.module_utils.commands.adopt.handover import build_handover_steps
 
 SUSPEND, FINALIZERS = '{"spec":{"suspend":true}}', '{"metadata":{"finalizers":null}}'
 INSTANCE = {"labels": {"app.kubernetes.io/instance": "web"}}
@@ -21,7 +21,7 @@ def tracked(application: str) -> dict[str, Any]:
     return {"annotations": {"argocd.argoproj.io/tracking-id": f"{application}:/ConfigMap:a/b"}}
 
 
-def released(target: str, patch: str) -> list[str]:
+def patch_and_delete(target: str, patch: str) -> list[str]:
     return [f"kubectl patch {target} --type merge --patch '{patch}'", f"kubectl delete {target}"]
 
 
@@ -29,17 +29,17 @@ def released(target: str, patch: str) -> list[str]:
     ("metadata", "commands"),
     [
         (INSTANCE, []),
-        (INSTANCE | BY_ARGO, released("applications.argoproj.io/web --namespace argocd", FINALIZERS)),
-        (tracked("team_web"), released("applications.argoproj.io/web --namespace team", FINALIZERS)),
+        (INSTANCE | BY_ARGO, patch_and_delete("applications.argoproj.io/web --namespace argocd", FINALIZERS)),
+        (tracked("team_web"), patch_and_delete("applications.argoproj.io/web --namespace team", FINALIZERS)),
         (tracked("--all; id"), []),
         (tracked("a" * 2000), []),
         (tracked("$(id)_web"), []),
         ({"namespace": "a", "annotations": {"meta.helm.sh/release-name": "web; id"}}, []),
-        (flux("kustomize"), released("kustomizations.kustomize.toolkit.fluxcd.io/web --namespace x", SUSPEND)),
+        (flux("kustomize"), patch_and_delete("kustomizations.kustomize.toolkit.fluxcd.io/web --namespace x", SUSPEND)),
         (
             flux("helm") | {"namespace": "a", "annotations": {"meta.helm.sh/release-name": "web"}},
             [
-                *released("helmreleases.helm.toolkit.fluxcd.io/web --namespace x", SUSPEND),
+                *patch_and_delete("helmreleases.helm.toolkit.fluxcd.io/web --namespace x", SUSPEND),
                 "kubectl delete secrets --namespace a --selector owner=helm,name=web",
             ],
         ),
@@ -47,4 +47,4 @@ def released(target: str, patch: str) -> list[str]:
 )
 def test_handover_commands_are_ordered_and_deduplicated(metadata: dict[str, Any], commands: list[str]) -> None:
     live = {"metadata": metadata, "data": {"a": "b"}}
-    assert [command for step in letting_go([live, live]) for command in step.commands] == commands
+    assert [command for step in build_handover_steps([live, live]) for command in step.commands] == commands

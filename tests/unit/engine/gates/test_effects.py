@@ -1,4 +1,4 @@
-"""Decide whether an approval covers a later plan."""
+"""Tests for deciding whether an approval covers a later plan."""
 
 from __future__ import annotations
 
@@ -7,42 +7,53 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Action, Plan
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.gates.effects import approval_of, beyond
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import Takeover
-from tests.support.fake_run import item
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import (
+    Action,
+    LiveState,
+    OwnershipChanges,
+    Plan,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.gates.effects import (
+    build_approval,
+    list_unapproved_changes,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.diff import ObjectDiff
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import FieldTakeover
+from tests.support.fake_run import make_item
 
-MOVED = {"fingerprint": "moved"}
-OTHER_SOURCE = {"inputs": {"source": "other"}}
+DRIFTED: dict[str, Any] = {"live": LiveState("uid", fingerprint="drifted")}
+OTHER_SOURCE = {"input_digests": {"source": "other"}}
+OTHER_DIFF = {"diff": ObjectDiff("", "", [{"value": "other"}])}
 
 
 @pytest.mark.parametrize(
-    ("action", "later", "covered"),
+    ("action", "changes", "covered"),
     [
-        ("create", {"verdict": "verified", "patch": [{"value": "with defaults"}]}, True),
+        ("create", {"verdict": "verified", **OTHER_DIFF}, True),
         ("create", OTHER_SOURCE, False),
         ("create", {"action": "adopt"}, False),
         ("update", {"action": "unchanged"}, True),
-        ("update", {"patch": [{"value": "with defaults"}]}, True),
-        ("update", MOVED, True),
-        ("update", MOVED | {"patch": [{"value": "more"}]}, False),
-        ("update", MOVED | {"takes_over": [Takeover("kubectl", ".data.key")]}, False),
-        ("update", {"removes": [".data.key"]}, False),
+        ("update", OTHER_DIFF, True),
+        ("update", DRIFTED, True),
+        ("update", DRIFTED | OTHER_DIFF, False),
+        ("update", DRIFTED | {"ownership": OwnershipChanges([FieldTakeover("kubectl", ".data.key")])}, False),
+        ("update", {"ownership": OwnershipChanges(removed_fields=[".data.key"])}, False),
         ("update", OTHER_SOURCE, False),
         ("update", {"action": "replace"}, False),
         ("update", {"action": "create"}, False),
-        ("replace", {"action": "create", "uid": ""}, True),
-        ("prune", MOVED, True),
-        ("prune", {"uid": "recreated"}, False),
+        ("replace", {"action": "create", "live": LiveState()}, True),
+        ("prune", DRIFTED, True),
+        ("prune", {"live": LiveState("recreated", fingerprint="reviewed")}, False),
         ("keep", {"action": "prune"}, False),
         ("blocked", {"action": "update"}, False),
     ],
 )
 def test_approval_covers_later_plan_only_if_it_changes_no_more(
-    action: Action, later: dict[str, Any], covered: bool
+    action: Action, changes: dict[str, Any], covered: bool
 ) -> None:
-    seen = item("a", action, "simulated", uid="uid", fingerprint="seen", inputs={"source": "seen"})
-    now = replace(seen, **later)
-    approval = approval_of(b"key", Plan("app", "bundle", "1", True, [seen]))
-    more = beyond(b"key", Plan("app", "bundle", "2", True, [now]), approval)
-    assert more == ([] if covered else [f"{now.action} ConfigMap web/a"])
+    live = LiveState("uid", fingerprint="reviewed")
+    reviewed = make_item("a", action, "simulated", live=live, input_digests={"source": "reviewed"})
+    current = replace(reviewed, **changes)
+    approval = build_approval(b"key", Plan("app", "bundle", "1", [reviewed]))
+    unapproved = list_unapproved_changes(b"key", Plan("app", "bundle", "2", [current]), approval)
+    assert unapproved == ([] if covered else [f"{current.action} ConfigMap web/a"])

@@ -1,152 +1,216 @@
-"""Tests for the gates that block a plan."""
+"""Tests for the gates that stop a plan."""
 
 from __future__ import annotations
 
+import re
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import PlanItem
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.gates.gates import judge
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import Takeover
-from tests.support.fake_run import WAITS, FakeRun, item, synced
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import UninstallReport
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.definition import AddonDefinition
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import (
+    Action,
+    Blockers,
+    GateResult,
+    LiveState,
+    Origin,
+    OwnershipChanges,
+    Plan,
+    PlanItem,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.resource import AddonResource
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import AddonResult
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.status import AddonStatus
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import (
+    PAUSED_ANNOTATION,
+    UNINSTALL_ANNOTATION,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.gates.gates import GateInput, evaluate_gates
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import FieldTakeover
+from tests.support.fake_run import make_item
 
 ADOPT = {"adopt": True}
 FORCE = {"adopt": True, "allowAdoptChanges": True}
 MANUAL = {"manualSync": True}
-NEW = item("new", "create")
-MINE = item("mine", "update", owner="app")
-SAME = item("same", owner="app")
-LOST = item("lost", "keep", owner="app", reason="the record is lost")
-THEIRS_EQUAL = item("equal", "adopt", owner="")
-THEIRS_OTHER = item("other", "update", owner="")
-BLOCKED = item("bad", "blocked", reason="the API server refuses it")
-UNKNOWN = item("dark", "update", "unknown", reason="no right", owner="app")
-FIXED = item("fixed", "blocked", reason="can't be changed in place", immutable=["data"], owner="app")
-NEEDY = item("needy", "blocked", reason="needs it", held_by="ConfigMap web/fixed", owner="app")
-THEIRS_FIXED = item("theirs", "blocked", immutable=["data"], owner="")
-REPLACED = item("anew", "replace", immutable=["data"], owner="app")
-THEIRS_REPLACED = item("taken", "replace", immutable=["data"], owner="")
-FOREIGN_NAMESPACE = item("web", "unchanged", kind="Namespace", generated=True, owner="")
 
-LAMBDA, EDITED = Takeover("lambda", ".data.a"), Takeover("kubectl-edit", ".data.b")
-CONTESTED = (
-    "taking over what runs would take fields from others: ConfigMap web/other (.data.a from lambda). Leave those "
-    'fields out of the source, or annotate the objects in the source with rendimiento.ai/adopt: "true"'
-)
+NO_STATUS = AddonResource("app")
+SYNCED = AddonResource("app", status=AddonStatus(phase="Synced", applied_hash="digest"))
+REQUESTED = replace(SYNCED, spec={"syncRequest": 3}, status=replace(SYNCED.status, applied_sync_request=2))
+COMPLETED = replace(REQUESTED, status=replace(SYNCED.status, applied_sync_request=3))
 
-CASES: list[tuple[list[PlanItem], dict[str, Any], dict[str, Any] | None, str, str]] = [
-    ([], {}, None, "", ""),
-    ([NEW, MINE], {}, synced(), "", ""),
+
+def owned(name: str, action: Action, **fields: Any) -> PlanItem:
+    return make_item(name, action, live=LiveState("uid", "app"), **fields)
+
+
+def unowned(name: str, action: Action, **fields: Any) -> PlanItem:
+    return make_item(name, action, live=LiveState("uid", ""), **fields)
+
+
+IMMUTABLE = Blockers(immutable_fields=["data"])
+ANNOTATED = Origin(adoption_requested=True)
+CONTESTED = OwnershipChanges(contested_fields=[FieldTakeover("operator", ".data.a")])
+EDITED = OwnershipChanges(takeovers=[FieldTakeover("kubectl-edit", ".data.b")])
+
+NEW = make_item("new", "create")
+UPDATED = owned("updated", "update")
+UNCHANGED = owned("unchanged", "unchanged")
+STALE = owned("stale", "keep", reason=Reason(Code.INVENTORY_LOST))
+REJECTED = make_item("rejected", "blocked", reason=Reason(Code.REJECTED, error="unknown field"))
+UNKNOWN = owned("unknown", "update", verdict="unknown", reason=Reason(Code.CHECK_FAILED, error="timeout"))
+SKIPPED = owned("skipped", "blocked", blockers=IMMUTABLE)
+DEPENDENT = owned("dependent", "blocked", blockers=Blockers(blocked_by=SKIPPED.key))
+REPLACED = owned("replaced", "replace", blockers=IMMUTABLE)
+EQUAL = unowned("equal", "adopt")
+DIFFERENT = unowned("different", "update")
+EXISTING_NAMESPACE = unowned("web", "unchanged", kind="Namespace", origin=Origin(auto_created=True))
+
+GATES = {
+    None: "",
+    Code.PREFLIGHT_FAILED: "preflight",
+    Code.ADDON_RESOURCE_LOST: "adoption",
+    Code.ADOPTION_CONFLICT: "adoption",
+    Code.ADOPTION_REQUIRED: "adoption",
+    Code.ADOPTION_WOULD_CHANGE: "adoption",
+    Code.APPROVAL_REQUIRED: "manual-sync",
+}
+
+
+def evaluate(plan: Plan, definition: dict[str, Any], resource: AddonResource, **fields: Any) -> GateResult:
+    parsed = AddonDefinition.from_json({"name": "app", "namespace": "web", "git": {"path": "app"}, **definition})
+    fields.setdefault("result", AddonResult("app"))
+    return evaluate_gates(GateInput(plan=plan, definition=parsed, resource=resource, hash_key=b"key", **fields))
+
+
+def make_plan(*items: PlanItem, **fields: Any) -> Plan:
+    return Plan("app", "digest", "1", items, **fields)
+
+
+CASES: list[tuple[list[PlanItem], dict[str, Any], AddonResource, Code | None, str]] = [
+    ([], {}, NO_STATUS, None, ""),
+    ([NEW, UPDATED], {}, SYNCED, None, ""),
     # Without the Addon resource, the label does not prove that the add-on created the object.
-    ([MINE, LOST], {}, None, "adoption",
-     "labelled as this add-on's, but in no record, so its record was lost: ConfigMap web/mine, ConfigMap web/lost. "
-     "Not in the source: ConfigMap web/lost. Set adopt: true to take them over; nothing is pruned in that run"),
-    ([SAME], {}, None, "adoption",
-     "labelled as this add-on's, but in no record, so its record was lost: ConfigMap web/same. "
-     "Set adopt: true to take them over; nothing is pruned in that run"),
-    ([SAME, LOST, NEW], ADOPT, None, "", ""),
-    ([MINE], ADOPT, None, "adoption",
-     "labelled as this add-on's, but in no record, and a sync would change it: ConfigMap web/mine. "
-     "Correct the source until nothing changes, or set allowAdoptChanges: true"),
-    ([MINE], FORCE, None, "", ""),
-    ([SAME], {}, synced(), "", ""),
-    ([SAME], MANUAL, synced(), "", ""),
-    ([BLOCKED], {}, None, "refused", "ConfigMap web/bad: the API server refuses it"),
-    ([BLOCKED, UNKNOWN, THEIRS_OTHER], MANUAL, None, "refused",
-     "ConfigMap web/bad: the API server refuses it (and 1 more)"),
-    ([UNKNOWN], FORCE, None, "refused", "ConfigMap web/dark: no right"),
+    ([UPDATED, STALE], {}, NO_STATUS, Code.ADDON_RESOURCE_LOST, "updated stale stale"),
+    ([UNCHANGED], {}, NO_STATUS, Code.ADDON_RESOURCE_LOST, "unchanged"),
+    ([UNCHANGED, STALE, NEW], ADOPT, NO_STATUS, None, ""),
+    ([UPDATED], ADOPT, NO_STATUS, Code.ADOPTION_WOULD_CHANGE, "updated"),
+    ([UPDATED], FORCE, NO_STATUS, None, ""),
+    ([UNCHANGED], {}, SYNCED, None, ""),
+    ([UNCHANGED], MANUAL, SYNCED, None, ""),
+    ([REJECTED], {}, NO_STATUS, Code.PREFLIGHT_FAILED, "rejected"),
+    ([REJECTED, UNKNOWN, DIFFERENT], MANUAL, NO_STATUS, Code.PREFLIGHT_FAILED, "rejected"),
+    ([UNKNOWN], FORCE, NO_STATUS, Code.PREFLIGHT_FAILED, "unknown"),
     # An immutable object and its dependents do not block other objects.
-    ([FIXED, NEEDY, NEW], {}, synced(), "", ""),
-    ([FIXED, BLOCKED], {}, synced(), "refused", "ConfigMap web/bad: the API server refuses it"),
-    ([THEIRS_FIXED], {}, synced(), "adoption",
-     "already in the cluster and not this add-on's: ConfigMap web/theirs. Set adopt: true to take them over"),
-    ([REPLACED], {}, synced(), "", ""),
-    ([REPLACED], ADOPT, None, "adoption",
-     "labelled as this add-on's, but in no record, and a sync would change it: ConfigMap web/anew. "
-     "Correct the source until nothing changes, or set allowAdoptChanges: true"),
-    ([THEIRS_REPLACED], ADOPT, synced(), "adoption",
-     "taking over what runs would change ConfigMap web/taken. Correct the source until nothing changes, "
-     "or set allowAdoptChanges: true"),
-    ([item("kept", "keep", "unknown", reason="API group x does not answer")], {}, None, "", ""),
+    ([SKIPPED, DEPENDENT, NEW], {}, SYNCED, None, ""),
+    ([SKIPPED, REJECTED], {}, SYNCED, Code.PREFLIGHT_FAILED, "rejected"),
+    ([unowned("a", "blocked", blockers=IMMUTABLE)], {}, SYNCED, Code.ADOPTION_REQUIRED, "a"),
+    ([REPLACED], {}, SYNCED, None, ""),
+    ([REPLACED], ADOPT, NO_STATUS, Code.ADOPTION_WOULD_CHANGE, "replaced"),
+    ([unowned("a", "replace", blockers=IMMUTABLE)], ADOPT, SYNCED, Code.ADOPTION_WOULD_CHANGE, "a"),
+    ([make_item("kept", "keep", "unknown")], {}, NO_STATUS, None, ""),
     # Adoption must be requested, and must change nothing.
-    ([THEIRS_EQUAL], {}, synced(), "adoption",
-     "already in the cluster and not this add-on's: ConfigMap web/equal. Set adopt: true to take them over"),
-    ([THEIRS_OTHER], {}, synced(), "adoption",
-     "already in the cluster and not this add-on's: ConfigMap web/other. Set adopt: true to take them over"),
-    ([THEIRS_EQUAL], ADOPT, None, "", ""),
-    ([THEIRS_EQUAL, MINE], ADOPT, synced(), "", ""),
-    ([THEIRS_OTHER], ADOPT, synced(), "adoption",
-     "taking over what runs would change ConfigMap web/other. Correct the source until nothing changes, "
-     "or set allowAdoptChanges: true"),
-    ([THEIRS_EQUAL, NEW], ADOPT, None, "adoption",
-     "taking over what runs would change ConfigMap web/new. Correct the source until nothing changes, "
-     "or set allowAdoptChanges: true"),
-    ([THEIRS_EQUAL, NEW], ADOPT, synced(), "", ""),
-    ([THEIRS_OTHER, NEW], FORCE, None, "", ""),
-    ([FOREIGN_NAMESPACE, NEW], {}, None, "", ""),
-    ([item(name, "adopt", owner="") for name in "abcde"], {}, None, "adoption",
-     "already in the cluster and not this add-on's: ConfigMap web/a, ConfigMap web/b, ConfigMap web/c and 2 more. "
-     "Set adopt: true to take them over"),
+    ([EQUAL], {}, SYNCED, Code.ADOPTION_REQUIRED, "equal"),
+    ([DIFFERENT], {}, SYNCED, Code.ADOPTION_REQUIRED, "different"),
+    ([EQUAL], ADOPT, NO_STATUS, None, ""),
+    ([EQUAL, UPDATED], ADOPT, SYNCED, None, ""),
+    ([DIFFERENT], ADOPT, SYNCED, Code.ADOPTION_WOULD_CHANGE, "different"),
+    ([EQUAL, NEW], ADOPT, NO_STATUS, Code.ADOPTION_WOULD_CHANGE, "new"),
+    ([EQUAL, NEW], ADOPT, SYNCED, None, ""),
+    ([DIFFERENT, NEW], FORCE, NO_STATUS, None, ""),
+    ([EXISTING_NAMESPACE, NEW], {}, NO_STATUS, None, ""),
+    ([unowned(name, "adopt") for name in "abcde"], {}, NO_STATUS, Code.ADOPTION_REQUIRED, "a b c"),
     # The adopt annotation replaces `adopt: true`, and is required for fields that other managers own.
-    ([item("other", "update", owner="", adoption_asked=True)], {}, synced(), "", ""),
-    ([item("other", "update", owner="", adoption_asked=True), THEIRS_EQUAL], {}, synced(), "adoption",
-     "already in the cluster and not this add-on's: ConfigMap web/equal. Set adopt: true to take them over"),
-    ([item("other", "update", owner="", contested=[LAMBDA])], FORCE, synced(), "adoption", CONTESTED),
-    ([item("other", "update", owner="", contested=[LAMBDA], adoption_asked=True)], {}, synced(), "", ""),
-    ([item("other", "update", owner="", takes_over=[EDITED])], FORCE, synced(), "", ""),
-    ([item("mine", "update", owner="app", contested=[LAMBDA])], {}, synced(), "", ""),
+    ([unowned("a", "update", origin=ANNOTATED)], {}, SYNCED, None, ""),
+    ([unowned("a", "update", origin=ANNOTATED), EQUAL], {}, SYNCED, Code.ADOPTION_REQUIRED, "equal"),
+    ([unowned("a", "update", ownership=CONTESTED)], FORCE, SYNCED, Code.ADOPTION_CONFLICT, "a"),
+    ([unowned("a", "update", ownership=CONTESTED, origin=ANNOTATED)], {}, SYNCED, None, ""),
+    ([unowned("a", "update", ownership=EDITED)], FORCE, SYNCED, None, ""),
+    ([owned("a", "update", ownership=CONTESTED)], {}, SYNCED, None, ""),
     # Manual sync blocks only changes, until a request is newer than the last applied one.
-    ([MINE], MANUAL, synced(), "manual-sync", WAITS),
-    ([item("old", "prune", owner="app")], MANUAL, synced(), "manual-sync", WAITS),
-    ([MINE], MANUAL, synced(appliedSyncRequest=3), "manual-sync", WAITS),
-    ([MINE], MANUAL, synced(appliedSyncRequest=2), "", ""),
-    ([THEIRS_EQUAL], {**MANUAL, **ADOPT}, synced(appliedSyncRequest=3), "manual-sync", WAITS),
-]  # fmt: skip
+    ([UPDATED], MANUAL, SYNCED, Code.APPROVAL_REQUIRED, ""),
+    ([owned("a", "prune")], MANUAL, SYNCED, Code.APPROVAL_REQUIRED, ""),
+    ([UPDATED], MANUAL, COMPLETED, Code.APPROVAL_REQUIRED, ""),
+    ([UPDATED], MANUAL, REQUESTED, None, ""),
+    ([EQUAL], MANUAL | ADOPT, COMPLETED, Code.APPROVAL_REQUIRED, ""),
+]
 
 
-@pytest.mark.parametrize(("items", "definition", "status", "gate", "reason"), CASES)
+@pytest.mark.parametrize(("items", "definition", "resource", "code", "names"), CASES)
 def test_plan_gets_strictest_applicable_gate(
-    run: FakeRun,
-    items: list[PlanItem],
-    definition: dict[str, Any],
-    status: dict[str, Any] | None,
-    gate: str,
-    reason: str,
+    items: list[PlanItem], definition: dict[str, Any], resource: AddonResource, code: Code | None, names: str
 ) -> None:
-    applied = (status or {}).get("appliedSyncRequest")
-    session = run.add(
-        "app", items=items, status=status, spec={"syncRequest": 3 if applied else 0}, **definition
-    ).session
-    plan, bundle = run.plan("app"), session.directory.bundle("app")
-    assert bundle is not None
-    # A gate from an earlier evaluation is cleared.
-    plan.gate, plan.gate_reason = "adoption", "old"
-    judge(session, plan, bundle)
-    assert (plan.gate, plan.gate_reason) == (gate, reason)
+    # The result of an earlier evaluation has no effect.
+    earlier = GateResult("adoption", Reason(Code.ADOPTION_REQUIRED, objects="ConfigMap web/earlier"))
+    gate = evaluate(make_plan(*items, gate=earlier), definition, resource)
+    assert (gate.name, gate.reason and gate.reason.code) == (GATES[code], code)
+    assert re.findall(r"ConfigMap web/(\w+)", str(gate.reason)) == names.split()
 
 
-UNKNOWN_KINDS = ["Thing.x.io (no right)", "API group y.io (does not answer)"]
-NOT_KNOWN = f"; it is not known whether objects of these kinds are there: {', '.join(UNKNOWN_KINDS)}. "
+def test_preflight_message_describes_first_object_and_counts_others() -> None:
+    gate = evaluate(make_plan(REJECTED, UNKNOWN), {}, SYNCED)
+    assert str(gate.reason) == "ConfigMap web/rejected: rejected by the API server: unknown field (and 1 more)"
+
+
+def test_adoption_conflict_names_field_and_manager() -> None:
+    gate = evaluate(make_plan(unowned("a", "update", ownership=CONTESTED)), FORCE, SYNCED)
+    assert gate.reason == Reason(Code.ADOPTION_CONFLICT, fields="ConfigMap web/a (.data.a from operator)")
+
+
+def test_manual_sync_message_contains_digest_to_approve() -> None:
+    plan = make_plan(UPDATED)
+    assert str(evaluate(plan, MANUAL, SYNCED).reason).endswith(f"-e addon_expect_digest=app:{plan.digest}")
 
 
 @pytest.mark.parametrize(
-    ("items", "definition", "reason"),
+    ("item", "definition", "code"),
     [
-        ([SAME], {}, "labelled as this add-on's, but in no record, so its record was lost: ConfigMap web/same"
-         f"{NOT_KNOWN}Set adopt: true to take them over; nothing is pruned in that run"),
-        ([SAME], ADOPT, f"its record was lost{NOT_KNOWN}What is not found now is never pruned: have these listed "
-         "by the acting account, or set allowAdoptChanges: true to do without"),
-        ([SAME], FORCE, ""),
+        (UNCHANGED, {}, Code.ADDON_RESOURCE_LOST),
+        (UNCHANGED, ADOPT, Code.INVENTORY_INCOMPLETE),
+        (UNCHANGED, FORCE, None),
         # A new add-on has no lost objects.
-        ([NEW], {}, ""),
+        (NEW, {}, None),
     ],
-)  # fmt: skip
+)
 def test_unlistable_kinds_block_plan_after_addon_resource_is_lost(
-    run: FakeRun, items: list[PlanItem], definition: dict[str, Any], reason: str
+    item: PlanItem, definition: dict[str, Any], code: Code | None
 ) -> None:
-    session = run.add("app", items=items, plan={"unknown": UNKNOWN_KINDS}, **definition).session
-    plan, bundle = run.plan("app"), session.directory.bundle("app")
-    assert bundle is not None
-    judge(session, plan, bundle)
-    assert (plan.gate, plan.gate_reason) == ("adoption" if reason else "", reason)
+    kinds = ["Thing.x.io (forbidden)", "API group y.io (unavailable)"]
+    gate = evaluate(make_plan(item, unlisted_kinds=kinds), definition, NO_STATUS)
+    assert (gate.name, gate.reason and gate.reason.code) == ("adoption" if code else "", code)
+    assert all(kind in str(gate.reason) for kind in kinds) == bool(code)
+
+
+LOCKED = {"result": AddonResult("app", locked=True)}
+UNINSTALL = {UNINSTALL_ANNOTATION: "blob"}
+PRUNED = owned("a", "prune", propagation_policy="Background")
+MOVED = PRUNED.decide("keep", "verified", Reason(Code.MOVED_TO_ADDON, addon="other"))
+SHARED = PRUNED.decide("keep", "verified", Reason(Code.SHARED_WITH_ADDON, addon="other", state="is invalid"))
+
+
+@pytest.mark.parametrize(
+    ("item", "annotations", "fields", "code"),
+    [
+        (PRUNED, UNINSTALL, LOCKED, None),
+        (owned("a", "keep", reason=Reason(Code.PROTECTED_KIND)), UNINSTALL, LOCKED, None),
+        # A preview does not need the request.
+        (PRUNED, {}, {}, None),
+        (PRUNED, {}, LOCKED, Code.UNINSTALL_CANCELED),
+        (PRUNED, UNINSTALL | {PAUSED_ANNOTATION: "true"}, LOCKED, Code.UNINSTALL_CANCELED),
+        (PRUNED, UNINSTALL, {"dependents": ["other"]}, Code.HAS_DEPENDENTS),
+        (PRUNED, UNINSTALL, {"unknown_delete_hooks": "the Secret is missing"}, Code.DELETE_HOOKS_UNKNOWN),
+        (owned("a", "keep", verdict="unknown"), UNINSTALL, {}, Code.UNINSTALL_BLOCKED),
+        (SHARED, UNINSTALL, {}, Code.UNINSTALL_BLOCKED),
+        # The other add-on must have taken the object over by the time the uninstall gets the lock.
+        (MOVED, UNINSTALL, {}, None),
+        (MOVED, UNINSTALL, LOCKED, Code.UNINSTALL_BLOCKED),
+    ],
+)
+def test_uninstall_gate_replaces_manual_sync(
+    item: PlanItem, annotations: dict[str, str], fields: dict[str, Any], code: Code | None
+) -> None:
+    plan = make_plan(item, uninstall=UninstallReport())
+    gate = evaluate(plan, MANUAL, replace(SYNCED, annotations=annotations), **fields)
+    assert (gate.name, gate.reason and gate.reason.code) == ("uninstall" if code else "", code)

@@ -8,179 +8,201 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Bundle, BundleObject
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import EntryState
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Action, PlanItem
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.plan.conflicts import Claims, settle_claims
-from tests.support.fake_run import FakeRun, config, inventory, item, key, synced
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import (
+    Action,
+    Blockers,
+    LiveState,
+    Origin,
+    PlanItem,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.plan.conflicts import (
+    resolve_ownership_conflicts,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import Intent
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.sync.prepare import load_ownership_index
+from tests.support.fake_run import FakeRun, make_config_map, make_inventory, make_item, make_key, make_synced_status
 
-ASK = '. To take it from there, annotate it in the source with rendimiento.ai/adopt: "true"'
+TRACKED = make_synced_status(objects=make_inventory(a="applied"))
+MOVED = Reason(Code.MOVED_TO_ADDON, addon="other")
+HANDED_OVER = Reason(Code.HANDED_OVER, addon="other")
 
 
-def settled(run: FakeRun, name: str, made: PlanItem) -> PlanItem:
-    """Resolve conflicts and return the item. Resolve twice, because a replan repeats the work of the queue."""
-    run.add(name, items=[made])
-    session = run.session
-    for _ in range(2):
-        plan = run.plan(name)
-        settle_claims(session, plan, Claims.of(session, session.directory.bundles()))
-        session.directory.save_plan(plan)
-    (found,) = run.plan(name).items
-    return found
+def resolve(
+    run: FakeRun, action: Action, owner: str | None = None, *, uid: str = "", addon: str = "app", **fields: Any
+) -> PlanItem:
+    """Resolve the conflicts of ConfigMap `a` twice, because a replan repeats the work of the queue."""
+    run.add(addon, items=[make_item("a", action, live=LiveState(uid, owner), **fields)])
+    index = load_ownership_index(run.directory, run.info, run.run.store)
+    plan = resolve_ownership_conflicts(run.get_plan(addon), index)
+    run.directory.save_plan(plan)
+    assert resolve_ownership_conflicts(run.get_plan(addon), index) == plan
+    (item,) = plan.items
+    return item
+
+
+def owned_by(addon: str, state: str) -> Reason:
+    return Reason(Code.OWNED_BY_ADDON, addon=addon, state=state)
 
 
 @pytest.mark.parametrize("owner", [None, "", "app", "other"])
 def test_blocks_object_defined_by_two_addons(run: FakeRun, owner: str | None) -> None:
-    run.add("other", objects=[config("a")])
-    made = settled(run, "app", item("a", "update", owner=owner, source="app/a.yaml"))
-    assert (made.action, made.verdict) == ("blocked", "verified")
-    assert made.reason == "is in two add-ons: here (app/a.yaml) and in other (other.yaml)"
+    run.add("other", objects=[make_config_map("a")])
+    item = resolve(run, "update", owner, origin=Origin("app/a.yaml"))
+    assert (item.action, item.verdict) == ("blocked", "verified")
+    assert item.reason == Reason(Code.DUPLICATE_OBJECT, source="app/a.yaml", other="other (other.yaml)")
+
+
+def test_duplicate_immutable_object_stops_whole_addon(run: FakeRun) -> None:
+    run.add("other", objects=[make_config_map("a")])
+    item = resolve(run, "blocked", "app", blockers=Blockers(immutable_fields=["data"]))
+    assert (item.code, item.is_skipped) == (Code.DUPLICATE_OBJECT, False)
 
 
 def test_does_not_prune_object_moving_to_another_addon(run: FakeRun) -> None:
-    run.add("other", objects=[config("a")])
-    made = settled(run, "app", item("a", "prune", owner="app"))
-    assert (made.action, made.reason) == ("keep", "moves to add-on other")
+    run.add("other", objects=[make_config_map("a")])
+    item = resolve(run, "prune", "app")
+    assert (item.action, item.reason) == ("keep", MOVED)
 
 
 def test_does_not_prune_object_moving_under_another_api_group(run: FakeRun) -> None:
     """One object can be served by two API groups. Only the UID identifies it."""
-    moved = item("a", "adopt", key=key("a", "Event", "events.k8s.io"), owner="app", uid="one")
-    run.add("other", objects=[config("b")], items=[moved])
-    made = settled(run, "app", item("a", "prune", key=key("a", "Event"), owner="app", uid="one"))
-    assert (made.action, made.reason) == ("keep", "moves to add-on other")
+    moved = make_item("a", "adopt", key=make_key("a", "Event", "events.k8s.io"), live=LiveState("same", "app"))
+    run.add("other", objects=[make_config_map("b")], items=[moved])
+    item = resolve(run, "prune", "app", uid="same", kind="Event")
+    assert (item.action, item.reason) == ("keep", MOVED)
 
 
 @pytest.mark.parametrize(("state", "action"), [("pending", "keep"), ("applied", "keep"), ("stale", "prune")])
 def test_does_not_prune_object_in_inventory_of_invalid_addon(run: FakeRun, state: EntryState, action: str) -> None:
-    run.add_record("broken", synced(objects=inventory(a=state))).add_invalid("broken")
-    made = settled(run, "app", item("a", "prune", owner="app"))
-    assert made.action == action
-    assert made.reason == ("add-on broken has it, too, whose definition is invalid" if action == "keep" else "")
+    run.add_addon_resource("broken", make_synced_status(objects=make_inventory(a=state))).add_invalid("broken")
+    item = resolve(run, "prune", "app")
+    reason = Reason(Code.SHARED_WITH_ADDON, addon="broken", state="has an invalid definition")
+    assert (item.action, item.reason) == (action, reason if action == "keep" else None)
 
 
 @pytest.mark.parametrize(("namespace", "action"), [("web", "keep"), ("elsewhere", "prune")])
 def test_does_not_prune_object_that_may_belong_to_unrendered_addon(run: FakeRun, namespace: str, action: str) -> None:
     run.add("unrendered", objects=None, namespace=namespace)
-    run.add_record("invalid", synced(), {"namespace": "nowhere"}).add_invalid("invalid")
-    made = settled(run, "app", item("a", "prune", owner="app"))
-    assert made.action == action
-    assert made.reason == (
-        "may have moved to add-on unrendered, which could not be rendered" if action == "keep" else ""
-    )
+    run.add_addon_resource("invalid", make_synced_status(), {"namespace": "nowhere"}).add_invalid("invalid")
+    item = resolve(run, "prune", "app")
+    reason = Reason(Code.MAY_HAVE_MOVED, addon="unrendered", state="could not be rendered")
+    assert (item.action, item.reason) == (action, reason if action == "keep" else None)
+
+
+def test_does_not_prune_object_in_namespace_of_invalid_addon(run: FakeRun) -> None:
+    run.add_addon_resource("invalid", make_synced_status(), {"namespace": "web"}).add_invalid("invalid")
+    item = resolve(run, "prune", "app")
+    assert (item.action, item.code) == ("keep", Code.MAY_HAVE_MOVED)
 
 
 def test_retained_object_keeps_its_reason_when_another_addon_defines_it(run: FakeRun) -> None:
-    run.add("other", objects=[config("a")])
-    made = settled(run, "app", item("a", "keep", owner="app", reason="protected", kept_as="retained"))
-    assert made.reason == "protected"
+    run.add("other", objects=[make_config_map("a")])
+    item = resolve(run, "keep", "app", reason=Reason(Code.PROTECTED_KIND), kept_state="retained")
+    assert item.code is Code.PROTECTED_KIND
 
 
 @pytest.mark.parametrize("action", ["prune", "keep"])
-def test_unrelated_addon_does_not_affect_stale_object(run: FakeRun, action: str) -> None:
-    run.add("other", objects=[config("b")])
-    made = settled(run, "app", item("a", action, owner="app", reason="r"))  # type: ignore[arg-type]
-    assert (made.action, made.reason) == (action, "r")
+def test_unrelated_addon_does_not_affect_stale_object(run: FakeRun, action: Action) -> None:
+    run.add("other", objects=[make_config_map("b")])
+    item = resolve(run, action, "app", reason=Reason(Code.PRUNE_DISABLED))
+    assert (item.action, item.code) == (action, Code.PRUNE_DISABLED)
 
 
 def test_takes_over_object_removed_from_source_of_previous_owner(run: FakeRun) -> None:
-    run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")))
-    made = settled(run, "app", item("a", "adopt", owner="other"))
-    assert (made.action, made.owner, made.reason) == ("adopt", "other", "handed over by add-on other")
+    run.add("other", objects=[make_config_map("b")], status=TRACKED)
+    item = resolve(run, "adopt", "other")
+    assert (item.action, item.live.owner, item.notes) == ("adopt", "other", [HANDED_OVER])
 
 
 def test_takes_over_object_of_removed_addon(run: FakeRun) -> None:
-    run.add_record("other", synced(objects=inventory(a="applied")))
-    run.info.removed.append("other")
-    assert settled(run, "app", item("a", "update", owner="other")).action == "update"
+    run.add_addon_resource("other", TRACKED).info.set_intent("other", Intent.ORPHAN)
+    assert resolve(run, "update", "other").action == "update"
 
 
 @pytest.mark.parametrize("action", ["blocked", "replace"])
 def test_handover_of_immutable_object_reports_both_reasons(run: FakeRun, action: Action) -> None:
-    run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")))
-    fixed = item("a", action, owner="other", reason="data can't be changed in place", immutable=["data"])
-    assert settled(run, "app", fixed).reason == "handed over by add-on other; data can't be changed in place"
+    run.add("other", objects=[make_config_map("b")], status=TRACKED)
+    reason = Reason(Code.IMMUTABLE_FIELD, fields="data", error="field is immutable")
+    item = resolve(run, action, "other", reason=reason, blockers=Blockers(immutable_fields=["data"]))
+    assert (item.action, item.reason, item.notes) == (action, reason, [HANDED_OVER])
 
 
-def test_blocks_adoption_from_invalid_excluded_or_unrendered_addon(run: FakeRun) -> None:
-    held = synced(objects=inventory(a="applied"))
-    run.add_record("broken", held).add_invalid("broken")
-    run.add("left-out", status=held, here=False)
-    run.add("unrendered", status=held, objects=None)
-    reasons = {
-        "broken": "belongs to add-on broken, whose definition is invalid",
-        "left-out": "belongs to add-on left-out, which is not part of this run",
-        "unrendered": "belongs to add-on unrendered, which could not be rendered",
-    }
-    for owner, reason in reasons.items():
-        made = settled(run, f"app-{owner}", item("a", "adopt", owner=owner))
-        assert (made.action, made.reason) == ("blocked", reason + ASK)
+@pytest.mark.parametrize(
+    ("owner", "state"),
+    [
+        ("broken", "has an invalid definition"),
+        ("excluded", "is not part of this run"),
+        ("unrendered", "could not be rendered"),
+    ],
+)
+def test_blocks_adoption_from_invalid_excluded_or_unrendered_addon(run: FakeRun, owner: str, state: str) -> None:
+    run.add_addon_resource("broken", TRACKED).add_invalid("broken")
+    run.add("excluded", status=TRACKED, selected=False)
+    run.add("unrendered", status=TRACKED, objects=None)
+    item = resolve(run, "adopt", owner)
+    assert (item.action, item.reason) == ("blocked", owned_by(owner, state))
 
 
-def test_labeled_object_missing_from_owner_inventory_is_foreign(run: FakeRun) -> None:
-    run.add_record("broken", synced()).add_invalid("broken")
-    for owner in ("broken", "never-heard-of"):
-        made = settled(run, f"app-{owner}", item("a", "update", owner=owner))
-        assert (made.action, made.foreign) == ("update", True)
-        assert made.reason == f"its label names add-on {owner}, which does not have it"
-
-
-def unlabelled(run: FakeRun, name: str, action: Action = "adopt", **fields: Any) -> PlanItem:
-    """Resolve conflicts for an object that has no owner label."""
-    return settled(run, name, item("a", action, owner="", **fields))
+@pytest.mark.parametrize("owner", ["broken", "nonexistent"])
+def test_labeled_object_missing_from_owner_inventory_is_unowned(run: FakeRun, owner: str) -> None:
+    run.add_addon_resource("broken", make_synced_status()).add_invalid("broken")
+    item = resolve(run, "update", owner)
+    assert (item.action, item.is_unowned, item.notes) == ("update", True, [Reason(Code.STALE_OWNER_LABEL, addon=owner)])
 
 
 def test_blocks_adoption_of_unlabeled_object_in_another_inventory(run: FakeRun) -> None:
-    run.add("other", status=synced(objects=inventory(a="applied")), here=False)
-    made = unlabelled(run, "app", uid="uid")
-    assert (made.action, made.reason) == ("blocked", f"belongs to add-on other, which is not part of this run{ASK}")
+    run.add("other", status=TRACKED, selected=False)
+    item = resolve(run, "adopt", "", uid="uid")
+    assert (item.action, item.reason) == ("blocked", owned_by("other", "is not part of this run"))
     # A different UID means that the object was recreated.
-    assert unlabelled(run, "app2", uid="another").action == "adopt"
+    assert resolve(run, "adopt", "", uid="another", addon="app2").action == "adopt"
 
 
 def test_adopt_annotation_takes_object_from_another_inventory(run: FakeRun) -> None:
-    run.add("other", status=synced(objects=inventory(a="applied")), here=False)
-    made = unlabelled(run, "app", uid="uid", adoption_asked=True)
-    assert (made.action, made.reason) == ("adopt", "taken from add-on other, as its source asks")
+    run.add("other", status=TRACKED, selected=False)
+    item = resolve(run, "adopt", "", uid="uid", origin=Origin(adoption_requested=True))
+    assert (item.action, item.notes) == ("adopt", [Reason(Code.TAKEN_OVER, addon="other")])
 
 
 @pytest.mark.parametrize(("state", "action"), [("applied", "blocked"), ("pending", "blocked"), ("stale", "create")])
 def test_blocks_creation_of_object_in_inventory_of_excluded_addon(run: FakeRun, state: EntryState, action: str) -> None:
-    run.add("other", status=synced(objects=inventory(a=state)), here=False)
-    assert settled(run, "app", item("a", "create")).action == action
+    run.add("other", status=make_synced_status(objects=make_inventory(a=state)), selected=False)
+    assert resolve(run, "create").action == action
 
 
 def test_creates_object_removed_from_source_of_another_addon(run: FakeRun) -> None:
-    run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")))
-    made = settled(run, "app", item("a", "create"))
-    assert (made.action, made.reason) == ("create", "")
+    run.add("other", objects=[make_config_map("b")], status=TRACKED)
+    item = resolve(run, "create")
+    assert (item.action, item.code) == ("create", None)
 
 
 def test_other_inventory_takes_precedence_over_own_label(run: FakeRun) -> None:
-    run.add("other", status=synced(objects=inventory(a="applied")), here=False)
-    assert settled(run, "app", item("a", owner="app", uid="uid")).action == "blocked"
+    run.add("other", status=TRACKED, selected=False)
+    assert resolve(run, "unchanged", "app", uid="uid").action == "blocked"
 
 
 def test_blocks_adoption_from_suspended_addon(run: FakeRun) -> None:
-    run.add("other", objects=[config("b")], status=synced(objects=inventory(a="applied")), suspend=True)
-    made = settled(run, "app", item("a", "adopt", owner="other", uid="uid"))
-    assert (made.action, made.reason) == ("blocked", f"belongs to add-on other, which is suspended or paused{ASK}")
+    run.add("other", objects=[make_config_map("b")], status=TRACKED, suspend=True)
+    item = resolve(run, "adopt", "other", uid="uid")
+    assert (item.action, item.reason) == ("blocked", owned_by("other", "is suspended or paused"))
 
 
 def test_blocked_object_keeps_its_original_reason(run: FakeRun) -> None:
-    made = settled(run, "app", item("a", "blocked", owner="gone", reason="belongs to Helm release x"))
-    assert (made.action, made.reason) == ("blocked", "belongs to Helm release x")
+    reason = Reason(Code.OWNED_BY_HELM_RELEASE, release="x", namespace="web")
+    item = resolve(run, "blocked", "nonexistent", reason=reason)
+    assert (item.action, item.reason, item.notes) == ("blocked", reason, [])
 
 
 @pytest.mark.parametrize("owner", ["app", "", None])
-def test_unclaimed_objects_keep_their_planned_action(run: FakeRun, owner: str | None) -> None:
-    made = settled(run, "app", item("a", "update", owner=owner))
-    assert (made.action, made.owner, made.reason) == ("update", owner, "")
+def test_object_without_conflict_keeps_its_action(run: FakeRun, owner: str | None) -> None:
+    item = resolve(run, "update", owner)
+    assert (item.action, item.live.owner, item.code) == ("update", owner, None)
 
 
 def test_several_addons_may_create_same_namespace(run: FakeRun) -> None:
     manifest = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "web"}}
-    run.add("other")
-    made = BundleObject(manifest, "createNamespace", True)
-    run.directory.save_bundle(Bundle("other", "plain", "", "", "", "", [made]))
-    namespace = BundleObject(manifest, "").key
-    assert settled(run, "app", item("web", "create", key=namespace, generated=True)).action == "create"
-    assert settled(run, "app2", item("web", "create", key=namespace)).action == "create"
+    namespace = BundleObject(manifest, "createNamespace", auto_created=True)
+    run.add("other").directory.save_bundle(Bundle("other", "plain", "", "", "", "", [namespace]))
+    assert resolve(run, "create", key=namespace.key, origin=Origin(auto_created=True)).action == "create"
+    assert resolve(run, "create", key=namespace.key, addon="app2").action == "create"

@@ -1,4 +1,4 @@
-"""Tests for updating the inventory from a plan and its outcome."""
+"""Tests for updating the inventory from a plan and its result."""
 
 from __future__ import annotations
 
@@ -8,104 +8,141 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import Inventory, InventoryEntry
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import Plan, PlanItem
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import (
-    AppliedObject,
-    ObjectResult,
-    Outcome,
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import (
+    LiveState,
+    ObjectReason,
+    Origin,
+    Plan,
+    PlanItem,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.plan.inventory import inventory_after
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import (
+    AddonResult,
+    AppliedObject,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.plan.inventory import build_next_inventory
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import ObjectKey
-from tests.support.fake_run import FACTS, inventory, item, key
+from tests.support.fake_run import FACTS, make_inventory, make_item, make_key
 
 NEWER = replace(FACTS, resource_version="8")
-ANOTHER = replace(FACTS, uid="another", resource_version="9")
-NOTHING = Outcome("app")
+RECREATED = replace(FACTS, uid="another", resource_version="9")
+NO_CHANGES = AddonResult("app")
 
 
-def done(*names: str, **fields: Any) -> Outcome:
-    return Outcome("app", applied=[AppliedObject(key(name), "v1", "update", NEWER) for name in names], **fields)
+def make_result(*names: str, **fields: Any) -> AddonResult:
+    return AddonResult(
+        "app", applied=[AppliedObject(make_key(name), "v1", "update", NEWER) for name in names], **fields
+    )
 
 
-def plan(*items: PlanItem, gone: tuple[ObjectKey, ...] = ()) -> Plan:
-    return Plan("app", "", "", True, list(items), list(gone))
+def make_plan(*items: PlanItem, missing: tuple[ObjectKey, ...] = ()) -> Plan:
+    return Plan("app", "", "", list(items), list(missing))
 
 
 @pytest.mark.parametrize(
-    ("before", "made", "outcome", "after"),
+    ("before", "plan", "result", "after"),
     [
         # Applied or not applied.
-        ({"a": "pending"}, plan(item("a", "create")), done("a"), {"a": ("applied", "8")}),
-        ({"a": "pending"}, plan(item("a", "create")), NOTHING, {"a": ("pending", "7")}),
-        ({"a": "applied"}, plan(item("a", "update")), NOTHING, {"a": ("applied", "7")}),
-        ({"a": "applied"}, plan(item("a", "update")), done("a"), {"a": ("applied", "8")}),
-        ({}, plan(item("a", "create")), NOTHING, {}),
-        ({"a": "applied"}, plan(item("a", "blocked", "unknown")), NOTHING, {"a": ("applied", "7")}),
+        ({"a": "pending"}, make_plan(make_item("a", "create")), make_result("a"), {"a": ("applied", "8")}),
+        ({"a": "pending"}, make_plan(make_item("a", "create")), NO_CHANGES, {"a": ("pending", "7")}),
+        ({"a": "applied"}, make_plan(make_item("a", "update")), NO_CHANGES, {"a": ("applied", "7")}),
+        ({"a": "applied"}, make_plan(make_item("a", "update")), make_result("a"), {"a": ("applied", "8")}),
+        ({}, make_plan(make_item("a", "create")), NO_CHANGES, {}),
+        ({"a": "applied"}, make_plan(make_item("a", "blocked", "unknown")), NO_CHANGES, {"a": ("applied", "7")}),
         # Unchanged objects are refreshed only when the status is written anyway.
-        ({"a": "applied"}, plan(item("a", facts=NEWER)), None, {"a": ("applied", "7")}),
-        ({"a": "applied"}, plan(item("a", facts=NEWER)), NOTHING, {"a": ("applied", "8")}),
-        ({"a": "pending"}, plan(item("a", facts=NEWER)), None, {"a": ("applied", "7")}),
-        ({"a": "stale"}, plan(item("a", facts=NEWER)), NOTHING, {"a": ("applied", "8")}),
-        ({}, plan(item("a", facts=NEWER)), None, {"a": ("applied", "8")}),
-        ({"a": "applied"}, plan(item("a", facts=ANOTHER)), None, {"a": ("applied", "9")}),
+        ({"a": "applied"}, make_plan(make_item("a", applied_state=NEWER)), None, {"a": ("applied", "7")}),
+        ({"a": "applied"}, make_plan(make_item("a", applied_state=NEWER)), NO_CHANGES, {"a": ("applied", "8")}),
+        ({"a": "pending"}, make_plan(make_item("a", applied_state=NEWER)), None, {"a": ("applied", "7")}),
+        ({"a": "stale"}, make_plan(make_item("a", applied_state=NEWER)), NO_CHANGES, {"a": ("applied", "8")}),
+        ({}, make_plan(make_item("a", applied_state=NEWER)), None, {"a": ("applied", "8")}),
+        ({"a": "applied"}, make_plan(make_item("a", applied_state=RECREATED)), None, {"a": ("applied", "9")}),
         # Removed from the source.
-        ({"a": "applied"}, plan(item("a", "keep", kept_as="stale")), None, {"a": ("stale", "7")}),
-        ({"a": "applied"}, plan(item("a", "keep", kept_as="retained")), NOTHING, {"a": ("retained", "7")}),
-        ({"a": "applied"}, plan(item("a", "prune")), NOTHING, {"a": ("applied", "7")}),
-        ({"a": "applied"}, plan(item("a", "prune")), done(pruned=[ObjectResult(key("a"))]), {"a": ("pruning", "7")}),
-        ({"a": "applied"}, plan(item("a", "prune")), done(pruned=[ObjectResult(key("a"))], gone=[key("a")]), {}),
-        ({"a": "applied"}, plan(item("a", "prune")), done(gone=[key("a")]), {}),
-        ({"a": "applied", "b": "applied"}, plan(gone=(key("a"),)), None, {"b": ("applied", "7")}),
-        ({}, plan(gone=(key("a"),)), NOTHING, {}),
+        ({"a": "applied"}, make_plan(make_item("a", "keep", kept_state="stale")), None, {"a": ("stale", "7")}),
+        (
+            {"a": "applied"},
+            make_plan(make_item("a", "keep", kept_state="retained")),
+            NO_CHANGES,
+            {"a": ("retained", "7")},
+        ),
+        ({"a": "applied"}, make_plan(make_item("a", "prune")), NO_CHANGES, {"a": ("applied", "7")}),
+        (
+            {"a": "applied"},
+            make_plan(make_item("a", "prune")),
+            make_result(pruned=[make_key("a")]),
+            {"a": ("pruning", "7")},
+        ),
+        (
+            {"a": "applied"},
+            make_plan(make_item("a", "prune")),
+            make_result(pruned=[make_key("a")], missing_objects=[make_key("a")]),
+            {},
+        ),
+        ({"a": "applied"}, make_plan(make_item("a", "prune")), make_result(missing_objects=[make_key("a")]), {}),
+        ({"a": "applied", "b": "applied"}, make_plan(missing=(make_key("a"),)), None, {"b": ("applied", "7")}),
+        ({}, make_plan(missing=(make_key("a"),)), NO_CHANGES, {}),
         # Found by its label after the Addon resource was lost.
-        ({}, plan(item("a", "keep", kept_as="stale", uid="uid")), NOTHING, {"a": ("stale", "")}),
+        (
+            {},
+            make_plan(make_item("a", "keep", kept_state="stale", live=LiveState("uid"))),
+            NO_CHANGES,
+            {"a": ("stale", "")},
+        ),
         # Not in the plan.
-        ({"a": "stale"}, plan(), done(), {"a": ("stale", "7")}),
+        ({"a": "stale"}, make_plan(), make_result(), {"a": ("stale", "7")}),
     ],
 )
-def test_inventory_follows_plan_and_outcome(
-    before: Any, made: Plan, outcome: Outcome | None, after: dict[str, tuple[str, str]]
+def test_inventory_follows_plan_and_result(
+    before: Any, plan: Plan, result: AddonResult | None, after: dict[str, tuple[str, str]]
 ) -> None:
-    known = Inventory.from_status(inventory(**before))
-    found = inventory_after(known, made, outcome)
+    inventory = Inventory.from_status(make_inventory(**before))
+    updated = build_next_inventory(inventory, plan, result)
     states = {
-        entry.key.name: (entry.state, entry.facts.resource_version if entry.facts else "")
-        for entry in found.entries.values()
+        entry.key.name: (entry.state, entry.applied_state.resource_version if entry.applied_state else "")
+        for entry in updated.entries.values()
     }
     assert states == after
-    assert known == Inventory.from_status(inventory(**before))
+    assert inventory == Inventory.from_status(make_inventory(**before))
 
 
 NAMESPACE = ObjectKey("", "Namespace", "", "web")
 
 
 @pytest.mark.parametrize(
-    ("fields", "outcome", "state"),
+    ("fields", "result", "state"),
     [
         # The namespace already existed or was created concurrently.
-        ({"action": "unchanged", "owner": ""}, NOTHING, None),
-        ({"action": "create"}, NOTHING, None),
+        ({"action": "unchanged", "live": LiveState(owner="")}, NO_CHANGES, None),
+        ({"action": "create"}, NO_CHANGES, None),
         # The add-on created the namespace.
-        ({"action": "unchanged", "owner": "app", "facts": FACTS}, NOTHING, "applied"),
-        ({"action": "create"}, Outcome("app", applied=[AppliedObject(NAMESPACE, "v1", "create", FACTS)]), "applied"),
+        ({"action": "unchanged", "live": LiveState(owner="app"), "applied_state": FACTS}, NO_CHANGES, "applied"),
+        (
+            {"action": "create"},
+            AddonResult("app", applied=[AppliedObject(NAMESPACE, "v1", "create", FACTS)]),
+            "applied",
+        ),
     ],
 )
-def test_generated_namespace_enters_inventory_only_if_addon_created_it(
-    fields: dict[str, Any], outcome: Outcome, state: str | None
+def test_auto_created_namespace_enters_inventory_only_if_addon_created_it(
+    fields: dict[str, Any], result: AddonResult, state: str | None
 ) -> None:
     before = Inventory({NAMESPACE: InventoryEntry(NAMESPACE, "v1", "pending")})
-    made = item("web", key=NAMESPACE, generated=True, **fields)
-    entry = inventory_after(before, plan(made), outcome).entries.get(NAMESPACE)
+    item = make_item("web", key=NAMESPACE, origin=Origin(auto_created=True), **fields)
+    entry = build_next_inventory(before, make_plan(item), result).entries.get(NAMESPACE)
     assert (entry and entry.state) == state
 
 
 def test_inventory_records_changed_api_version() -> None:
-    known = Inventory({key("a"): InventoryEntry(key("a"), "v1beta1", "applied", FACTS)})
-    assert inventory_after(known, plan(item("a", facts=NEWER))).entries[key("a")].version == "v1"
+    inventory = Inventory({make_key("a"): InventoryEntry(make_key("a"), "v1beta1", "applied", FACTS)})
+    assert (
+        build_next_inventory(inventory, make_plan(make_item("a", applied_state=NEWER))).entries[make_key("a")].version
+        == "v1"
+    )
 
 
-def test_outcome_lists_kept_objects_with_reasons() -> None:
-    made = plan(item("a", "keep", reason="protected"), item("b"), item("c", "prune"))
-    outcome = Outcome("web")
-    outcome.note_plan(made)
-    assert outcome.kept == [ObjectResult(key("a"), "protected")]
+def test_result_lists_kept_objects_with_reasons() -> None:
+    plan = make_plan(
+        make_item("a", "keep", reason=Reason(Code.PROTECTED_KIND)), make_item("b"), make_item("c", "prune")
+    )
+    result = AddonResult("web")
+    result.update_from_plan(plan)
+    assert result.kept == [ObjectReason(make_key("a"), Reason(Code.PROTECTED_KIND))]

@@ -8,57 +8,65 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import Footprint, InstalledObject
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.dag import Edge, Graph, Node
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.prune.order import deletion_edges
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import Manifest, ObjectKey, key_of
-from tests.support.ending import that_ends
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.prune.order import build_deletion_edges
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import (
+    Manifest,
+    ObjectKey,
+    get_object_key,
+)
+from tests.support.ending import assert_terminates
 
 RBAC = "rbac.authorization.k8s.io/v1"
 
 
-def made(api_version: str, kind: str, name: str, namespace: str = "web", **fields: Any) -> Manifest:
-    place = {"namespace": namespace} if namespace else {}
-    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **place}, **fields}
+def build_object(api_version: str, kind: str, name: str, namespace: str = "web", **fields: Any) -> Manifest:
+    scope = {"namespace": namespace} if namespace else {}
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, **scope}, **fields}
 
 
 def deployment(name: str, **spec: Any) -> Manifest:
     labels = {"metadata": {"labels": {"app": name}}}
-    return made("apps/v1", "Deployment", name, spec={"template": {**labels, "spec": spec}})
+    return build_object("apps/v1", "Deployment", name, spec={"template": {**labels, "spec": spec}})
 
 
-def after(depends_on: str, manifest: Manifest) -> Manifest:
+def with_depends_on(depends_on: str, manifest: Manifest) -> Manifest:
     metadata = {**manifest["metadata"], "annotations": {"rendimiento.ai/depends-on": depends_on}}
     return {**manifest, "metadata": metadata}
 
 
-THING = made("x.io/v1", "Thing", "one")
-CONFIG = made("v1", "ConfigMap", "config")
-ACCOUNT = made("v1", "ServiceAccount", "operator")
-ROLE = made(RBAC, "Role", "operator")
-BINDING = made(
+CUSTOM_RESOURCE = build_object("x.io/v1", "Thing", "one")
+CONFIG = build_object("v1", "ConfigMap", "config")
+ACCOUNT = build_object("v1", "ServiceAccount", "operator")
+ROLE = build_object(RBAC, "Role", "operator")
+BINDING = build_object(
     RBAC, "RoleBinding", "operator", roleRef={"kind": "Role", "name": "operator"},
     subjects=[{"kind": "ServiceAccount", "name": "operator"}],
 )  # fmt: skip
 OPERATOR = deployment(
     "operator", serviceAccountName="operator", containers=[{"envFrom": [{"configMapRef": {"name": "config"}}]}]
 )
-SERVICE = made("v1", "Service", "operator", spec={"selector": {"app": "operator"}})
-CLIENT = {"clientConfig": {"service": {"namespace": "web", "name": "operator"}}}
-WEBHOOK = made("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "hook", "", webhooks=[CLIENT])
-API = made(
+SERVICE = build_object("v1", "Service", "operator", spec={"selector": {"app": "operator"}})
+CLIENT_CONFIG = {"clientConfig": {"service": {"namespace": "web", "name": "operator"}}}
+WEBHOOK = build_object(
+    "admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "hook", "", webhooks=[CLIENT_CONFIG]
+)
+API_SERVICE = build_object(
     "apiregistration.k8s.io/v1", "APIService", "v1.served.io", "",
     spec={"group": "served.io", "version": "v1", "service": {"namespace": "web", "name": "operator"}},
 )  # fmt: skip
-SERVED = made("served.io/v1", "Answer", "one")
-OTHER = made("v1", "ConfigMap", "unrelated")
+AGGREGATED = build_object("served.io/v1", "Answer", "one")
+OTHER = build_object("v1", "ConfigMap", "unrelated")
 
 
-def edges(*manifests: Manifest, uninstalled: Footprint | None = None) -> dict[ObjectKey, list[Edge[ObjectKey]]]:
-    found = deletion_edges({key_of(manifest): manifest for manifest in manifests}, {("x.io", "Thing")}, uninstalled)
+def build_edges(*manifests: Manifest, footprint: Footprint | None = None) -> dict[ObjectKey, list[Edge[ObjectKey]]]:
+    edges = build_deletion_edges(
+        {get_object_key(manifest): manifest for manifest in manifests}, {("x.io", "Thing")}, footprint
+    )
     graph: Graph[ObjectKey, None] = Graph()
-    for key, wanted in found.items():
-        graph.add(Node(key, lambda: None, wanted))
-    graph.order()
-    return found
+    for key, dependencies in edges.items():
+        graph.add(Node(key, lambda: None, dependencies))
+    graph.sort_into_layers()
+    return edges
 
 
 @pytest.mark.parametrize(
@@ -68,66 +76,93 @@ def edges(*manifests: Manifest, uninstalled: Footprint | None = None) -> dict[Ob
         (ACCOUNT, OPERATOR),
         (BINDING, OPERATOR),
         (ROLE, BINDING),
-        (OPERATOR, THING),
-        (SERVICE, THING),
-        (BINDING, THING),
-        (ACCOUNT, THING),
-        (THING, WEBHOOK),
+        (OPERATOR, CUSTOM_RESOURCE),
+        (SERVICE, CUSTOM_RESOURCE),
+        (BINDING, CUSTOM_RESOURCE),
+        (ACCOUNT, CUSTOM_RESOURCE),
+        (CUSTOM_RESOURCE, WEBHOOK),
         (OPERATOR, WEBHOOK),
         (SERVICE, WEBHOOK),
-        (API, SERVED),
-        (OPERATOR, API),
-        (SERVICE, API),
+        (API_SERVICE, AGGREGATED),
+        (OPERATOR, API_SERVICE),
+        (SERVICE, API_SERVICE),
     ],
 )
 def test_deletes_dependents_before_their_prerequisites(later: Manifest, earlier: Manifest) -> None:
-    everything = (THING, CONFIG, ACCOUNT, ROLE, BINDING, OPERATOR, SERVICE, WEBHOOK, API, SERVED, OTHER)
-    found = edges(*everything)
-    assert key_of(earlier) in {edge.key for edge in found[key_of(later)]}
-    assert all(edge.need == "ready" and edge.reason for wanted in found.values() for edge in wanted)
+    manifests = (
+        CUSTOM_RESOURCE,
+        CONFIG,
+        ACCOUNT,
+        ROLE,
+        BINDING,
+        OPERATOR,
+        SERVICE,
+        WEBHOOK,
+        API_SERVICE,
+        AGGREGATED,
+        OTHER,
+    )
+    edges = build_edges(*manifests)
+    assert get_object_key(earlier) in {edge.key for edge in edges[get_object_key(later)]}
+    assert all(edge.requirement == "ready" and edge.reason for dependencies in edges.values() for edge in dependencies)
 
 
 def test_unrelated_object_is_deleted_without_waiting() -> None:
-    assert edges(THING, OPERATOR, OTHER)[key_of(OTHER)] == []
+    assert build_edges(CUSTOM_RESOURCE, OPERATOR, OTHER)[get_object_key(OTHER)] == []
 
 
-@pytest.mark.parametrize("text", ["x.io/Thing/web/one", "nonsense", "apps/Deployment/web/operator, x.io/Thing/web/one"])
-def test_deletion_follows_valid_depends_on_and_ignores_invalid(text: str) -> None:
+@pytest.mark.parametrize(
+    "annotation", ["x.io/Thing/web/one", "nonsense", "apps/Deployment/web/operator, x.io/Thing/web/one"]
+)
+def test_deletion_follows_valid_depends_on_and_ignores_invalid(annotation: str) -> None:
     """An invalid annotation on a live object must not block its deletion forever."""
-    found = edges(THING, after(text, OPERATOR), SERVICE)
-    first = {edge.key for edge in found[key_of(THING)]}
-    assert first == (set() if text == "nonsense" else {key_of(OPERATOR)})
-    assert key_of(THING) in {edge.key for edge in found[key_of(SERVICE)]}
+    edges = build_edges(CUSTOM_RESOURCE, with_depends_on(annotation, OPERATOR), SERVICE)
+    predecessors = {edge.key for edge in edges[get_object_key(CUSTOM_RESOURCE)]}
+    assert predecessors == (set() if annotation == "nonsense" else {get_object_key(OPERATOR)})
+    assert get_object_key(CUSTOM_RESOURCE) in {edge.key for edge in edges[get_object_key(SERVICE)]}
 
 
 def test_uninstall_deletes_apiservice_after_its_objects_and_before_others() -> None:
-    found = edges(API, SERVED, OTHER, uninstalled=Footprint())
-    assert [[edge.key for edge in found[key_of(one)]] for one in (SERVED, API, OTHER)] == [
+    edges = build_edges(API_SERVICE, AGGREGATED, OTHER, footprint=Footprint())
+    assert [
+        [edge.key for edge in edges[get_object_key(manifest)]] for manifest in (AGGREGATED, API_SERVICE, OTHER)
+    ] == [
         [],
-        [key_of(SERVED)],
-        [key_of(API)],
+        [get_object_key(AGGREGATED)],
+        [get_object_key(API_SERVICE)],
     ]
 
 
 def test_uninstall_follows_recorded_dependencies() -> None:
-    applied = Footprint([InstalledObject(key_of(CONFIG), "v1", [key_of(OTHER), key_of(ROLE)])])
-    assert [edge.key for edge in edges(CONFIG, OTHER, uninstalled=applied)[key_of(OTHER)]] == [key_of(CONFIG)]
+    footprint = Footprint(
+        [InstalledObject(get_object_key(CONFIG), "v1", [get_object_key(OTHER), get_object_key(ROLE)])]
+    )
+    assert [edge.key for edge in build_edges(CONFIG, OTHER, footprint=footprint)[get_object_key(OTHER)]] == [
+        get_object_key(CONFIG)
+    ]
 
 
 def test_deletion_ignores_depends_on_cycle() -> None:
-    found = edges(after("/ConfigMap/web/unrelated", CONFIG), after("/ConfigMap/web/config", OTHER), OPERATOR)
-    assert [edge.key for edge in found[key_of(CONFIG)]] == [key_of(OPERATOR)]
-    assert found[key_of(OTHER)] == []
+    edges = build_edges(
+        with_depends_on("/ConfigMap/web/unrelated", CONFIG), with_depends_on("/ConfigMap/web/config", OTHER), OPERATOR
+    )
+    assert [edge.key for edge in edges[get_object_key(CONFIG)]] == [get_object_key(OPERATOR)]
+    assert edges[get_object_key(OTHER)] == []
 
 
 @pytest.mark.long
 def test_orders_deletion_of_large_operator_without_hanging() -> None:
-    """The chain of annotations forces reachability checks, which once took minutes."""
-    things = [made("x.io/v1", "Thing", f"thing-{number}") for number in range(1000)]
-    parts = [deployment("part-0"), *(
-        after(f"apps/Deployment/web/part-{number - 1}", deployment(f"part-{number}")) for number in range(1, 250)
-    )]  # fmt: skip
-    with that_ends():
-        found = deletion_edges({key_of(manifest): manifest for manifest in [*things, *parts]}, {("x.io", "Thing")})
-    assert all(len(found[key_of(part)]) >= len(things) for part in parts)
-    assert {edge.key for edge in found[key_of(parts[0])]} == {key_of(one) for one in [*things, parts[1]]}
+    """The chain of annotations requires many reachability checks."""
+    custom_resources = [build_object("x.io/v1", "Thing", f"thing-{number}") for number in range(1000)]
+    chain = [deployment("part-0")] + [
+        with_depends_on(f"apps/Deployment/web/part-{number - 1}", deployment(f"part-{number}"))
+        for number in range(1, 250)
+    ]
+    with assert_terminates():
+        edges = build_deletion_edges(
+            {get_object_key(manifest): manifest for manifest in [*custom_resources, *chain]}, {("x.io", "Thing")}
+        )
+    assert all(len(edges[get_object_key(workload)]) >= len(custom_resources) for workload in chain)
+    assert {edge.key for edge in edges[get_object_key(chain[0])]} == {
+        get_object_key(manifest) for manifest in [*custom_resources, chain[1]]
+    }

@@ -10,11 +10,16 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render import generated_text as made_up_lines
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.generated import settled, stable
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.generated_text import MARKER
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render import generated_text
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.generated import (
+    preserve_generated_values,
+    replace_generated_values,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.generated_text import (
+    GENERATED_PLACEHOLDER,
+)
 from tests.support import sampling
-from tests.support.counted_calls import calls_of
+from tests.support.counted_calls import count_calls
 
 
 def encoded(text: str | bytes) -> str:
@@ -85,19 +90,19 @@ def test_keeps_live_generated_values_and_applies_the_rest(
     first: Any, second: Any, live: Any, expected: Any, kept: list[str]
 ) -> None:
     given = copy.deepcopy([first, second, live])
-    assert settled(first, second, live) == (expected, kept)
+    assert preserve_generated_values(first, second, live) == (expected, kept)
     assert [first, second, live] == given
 
 
 def test_deterministic_render_is_applied_unchanged() -> None:
-    assert settled(config(a="1"), None, config(a="0")) == (config(a="1"), [])
-    assert stable(config(a="1"), None) == config(a="1")
+    assert preserve_generated_values(config(a="1"), None, config(a="0")) == (config(a="1"), [])
+    assert replace_generated_values(config(a="1"), None) == config(a="1")
 
 
 def test_kept_fields_are_reported_with_readable_paths() -> None:
     first = pod(container("web", KEY="1"), **{"checksum/secret": "1"})
     second = pod(container("web", KEY="2"), **{"checksum/secret": "2"})
-    _, kept = settled(first, second, pod(container("web", KEY="0"), **{"checksum/secret": "0"}))
+    _, kept = preserve_generated_values(first, second, pod(container("web", KEY="0"), **{"checksum/secret": "0"}))
     assert kept == [
         ".spec.template.metadata.annotations.checksum/secret",
         '.spec.template.spec.containers[name="web"].env[name="KEY"].value',
@@ -110,7 +115,7 @@ def test_kept_fields_are_reported_with_readable_paths() -> None:
 def test_secret_values_are_merged_after_base64_decoding() -> None:
     """Base64 characters span byte boundaries, so encoded values cannot be merged."""
     first, second = (secret(file=f"user: new\npassword: {word}\n") for word in ("one", "two"))
-    body, kept = settled(first, second, secret(file="user: old\npassword: live\n"))
+    body, kept = preserve_generated_values(first, second, secret(file="user: old\npassword: live\n"))
     assert (body, kept) == (secret(file="user: new\npassword: live\n"), [".data.file"])
 
 
@@ -118,13 +123,13 @@ def test_generated_binary_value_is_kept_whole() -> None:
     first, second, live = (config(key=encoded(bytes([200 + number, 10, 10]))) for number in range(3))
     for manifest in (first, second, live):
         manifest["kind"] = "Secret"
-    assert settled(first, second, live) == (live, [".data.key"])
+    assert preserve_generated_values(first, second, live) == (live, [".data.key"])
 
 
 def test_kept_secret_value_is_not_reencoded() -> None:
     live = secret(a=PEM.format("L"))
     live["data"]["a"] = live["data"]["a"][:20] + "\n" + live["data"]["a"][20:]
-    body, _ = settled(secret(a=PEM.format("F")), secret(a=PEM.format("S")), live)
+    body, _ = preserve_generated_values(secret(a=PEM.format("F")), secret(a=PEM.format("S")), live)
     assert body["data"] == live["data"]
 
 
@@ -182,10 +187,10 @@ def test_kept_secret_value_is_not_reencoded() -> None:
 )  # fmt: skip
 def test_keeps_only_generated_lines_of_multiline_string(template: str, live: str, expected: str) -> None:
     first, second = (config(text=template.format(f"{word}1", f"{word}2")) for word in "FS")
-    body, kept = settled(first, second, config(text=live))
+    body, kept = preserve_generated_values(first, second, config(text=live))
     assert body["data"]["text"] == expected
     assert kept == ([] if "F1" in expected else [".data.text"])
-    body, _ = settled(first, second, body)
+    body, _ = preserve_generated_values(first, second, body)
     assert body["data"]["text"] == expected
 
 
@@ -211,7 +216,7 @@ def test_accidental_similarity_of_generated_values_does_not_affect_merge(
     first, second, live, expected = (
         "\n".join(["a: 1", *filter(None, [line]), "b: 1"]) for line in (first, second, live, expected)
     )
-    assert settled(config(t=first), config(t=second), config(t=live))[0] == config(t=expected)
+    assert preserve_generated_values(config(t=first), config(t=second), config(t=live))[0] == config(t=expected)
 
 
 LINE_PATTERNS = [
@@ -230,14 +235,14 @@ def merge_repeated(line: str, count: int) -> None:
     first, second, live = (
         "".join(line.format(number, f"{word}{number * 7919}") for number in range(count)) + "\n" for word in "FSL"
     )
-    assert settled(config(t=first), config(t=second), config(t=live)) == (config(t=live), [".data.t"])
-    stable(config(t=first), config(t=second))
+    assert preserve_generated_values(config(t=first), config(t=second), config(t=live)) == (config(t=live), [".data.t"])
+    replace_generated_values(config(t=first), config(t=second))
 
 
 @pytest.mark.parametrize("line", LINE_PATTERNS)
 def test_merge_work_grows_linearly_with_line_count(line: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(made_up_lines, "_MOST_COMPARISONS", 20_000)
-    assert calls_of(lambda: merge_repeated(line, 500)) < 2.5 * calls_of(lambda: merge_repeated(line, 250))
+    monkeypatch.setattr(generated_text, "_MAX_COMPARISONS", 20_000)
+    assert count_calls(lambda: merge_repeated(line, 500)) < 2.5 * count_calls(lambda: merge_repeated(line, 250))
 
 
 @pytest.mark.long
@@ -299,7 +304,7 @@ def ports(*numbers: int, random: Any = None) -> list[dict[str, Any]]:
     ],
 )  # fmt: skip
 def test_matched_list_items_keep_generated_values(first: Any, second: Any, live: Any, expected: Any) -> None:
-    assert settled(spec(first), spec(second), spec(live))[0] == spec(expected)
+    assert preserve_generated_values(spec(first), spec(second), spec(live))[0] == spec(expected)
 
 
 # Fields that are never kept whole
@@ -335,17 +340,19 @@ def role(*rules: Any) -> dict[str, Any]:
     ],
 )
 def test_rbac_rules_webhooks_and_containers_are_never_kept_whole(first: Any, second: Any, live: Any) -> None:
-    body, kept = settled(first, second, {**live, "kind": first["kind"], "apiVersion": first["apiVersion"]})
+    body, kept = preserve_generated_values(
+        first, second, {**live, "kind": first["kind"], "apiVersion": first["apiVersion"]}
+    )
     assert ({key: body[key] for key in first}, kept) == (first, [])
     assert not {"miner", "cluster-admin", "*"} & set(str(body).split("'"))
 
 
 def test_generated_scalars_inside_rules_are_kept() -> None:
     named = [role({**PODS, "resourceNames": [f"a-{word}"]}) for word in "FSL"]
-    assert settled(*named) == (named[2], [".rules[0].resourceNames"])
+    assert preserve_generated_values(*named) == (named[2], [".rules[0].resourceNames"])
     text = {"config": {"rules": "- a: 1\n- b: {}\n"}}
     first, second, live = (spec({"rules": text["config"]["rules"].format(word)}) for word in "FSL")
-    assert settled(first, second, live) == (live, [".spec.rules"])
+    assert preserve_generated_values(first, second, live) == (live, [".spec.rules"])
 
 
 @pytest.mark.parametrize(
@@ -361,7 +368,7 @@ def test_generated_scalars_inside_rules_are_kept() -> None:
     ],
 )  # fmt: skip
 def test_fixed_values_under_generated_key_are_applied(first: Any, second: Any, live: Any, expected: Any) -> None:
-    assert settled(spec(first), spec(second), spec(live))[0] == spec(expected)
+    assert preserve_generated_values(spec(first), spec(second), spec(live))[0] == spec(expected)
 
 
 # Stable form
@@ -384,7 +391,7 @@ SAME = [
 @pytest.mark.parametrize("made", SAME)
 def test_any_two_renders_of_object_have_same_stable_form(made: Any) -> None:
     words = ["one", "three", "fourth", "0"]
-    forms = [stable(made(first), made(second)) for first, second in itertools.pairwise(words)]
+    forms = [replace_generated_values(made(first), made(second)) for first, second in itertools.pairwise(words)]
     assert all(form == forms[0] for form in forms)
     assert not any(word in str(form) for form in forms for word in ("three", "fourth"))
 
@@ -400,11 +407,13 @@ def test_any_two_renders_of_object_have_same_stable_form(made: Any) -> None:
     ],
 )
 def test_source_change_changes_stable_form(before: Any, after: Any) -> None:
-    assert stable(before("one"), before("two")) != stable(after("one"), after("two"))
+    assert replace_generated_values(before("one"), before("two")) != replace_generated_values(
+        after("one"), after("two")
+    )
 
 
 def test_stable_form_does_not_depend_on_render_order() -> None:
-    rng = sampling.generator("render order")
+    rng = sampling.create_rng("render order")
     for _ in range(sampling.count(sample=100, full=500)):
         first, second = ([rng.choice("abc") for _ in range(rng.randint(3, 6))] for _ in range(2))
         texts = ["\n".join(lines) for lines in (first, second)]
@@ -413,9 +422,11 @@ def test_stable_form_does_not_depend_on_render_order() -> None:
             (config(t=texts[0]), config(t=texts[1])),
             (secret(t=texts[0]), secret(t=texts[1])),
         ):
-            assert stable(one, other) == stable(other, one)
+            assert replace_generated_values(one, other) == replace_generated_values(other, one)
 
 
 def test_stable_form_marks_generated_values() -> None:
-    found = stable(config(a="1", r="one", t="x\np: one # c\n"), config(a="1", r="two", t="x\np: two # c\n"))
-    assert found == config(a="1", r=MARKER, t=f"x\np: {MARKER} # c\n")
+    found = replace_generated_values(
+        config(a="1", r="one", t="x\np: one # c\n"), config(a="1", r="two", t="x\np: two # c\n")
+    )
+    assert found == config(a="1", r=GENERATED_PLACEHOLDER, t=f"x\np: {GENERATED_PLACEHOLDER} # c\n")

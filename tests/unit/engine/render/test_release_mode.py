@@ -6,12 +6,14 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.generated_text import MARKER
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.release_mode import agrees_with
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.generated_text import (
+    GENERATED_PLACEHOLDER,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.release_mode import matches_render
 
 
 @pytest.mark.parametrize(
-    ("live", "install", "upgrade", "agrees"),
+    ("live", "install", "upgrade", "matches"),
     [
         ({"a": 1, "edited": 9}, {"a": 1, "edited": 0}, {"a": 2, "edited": 0}, True),
         ({"a": 2}, {"a": 1}, {"a": 2}, False),
@@ -23,10 +25,10 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.engine.render.r
         (True, False, True, False),
         (None, {"a": 1}, None, False),
         (None, None, {"a": 1}, True),
-        ({"password": "x"}, {"password": MARKER}, None, True),
+        ({"password": "x"}, {"password": GENERATED_PLACEHOLDER}, None, True),
     ],
 )
 def test_compares_only_fields_that_differ_between_install_and_upgrade(
-    live: Any, install: Any, upgrade: Any, agrees: bool
+    live: Any, install: Any, upgrade: Any, matches: bool
 ) -> None:
-    assert agrees_with(live, install, upgrade) == agrees
+    assert matches_render(live, install, upgrade) == matches

@@ -4,118 +4,127 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import OwnershipChanges, Plan, PlanItem
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.model import (
-    bounded,
-    importance,
-    most_important,
-    ownership_lines,
-    pending_items,
-    told_items,
-    warning_lines,
+    format_ownership_changes,
+    format_warnings,
+    get_display_rank,
+    get_pending_items,
+    get_reportable_items,
+    select_top_items,
+    truncate_lines,
 )
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import (
-    MADE_UP,
-    Takeover,
-    YieldedField,
+    FieldTakeover,
+    IgnoredField,
+    ManagedFieldsRepair,
+    SharedField,
 )
-from tests.unit.engine.report.reviews import addon, changed, every_sort, item
+from tests.support.fake_run import make_item
+from tests.unit.engine.report.builders import make_addon, make_full_addon, make_reason
 
-TAKES = [Takeover("kubectl", ".spec.replicas")]
+TAKEOVERS = [FieldTakeover("kubectl", ".spec.replicas")]
 
 
-def names(items: list[PlanItem]) -> str:
-    return " ".join(one.key.name for one in items)
+def join_names(items: list[PlanItem]) -> str:
+    return " ".join(item.key.name for item in items)
 
 
 def test_ranks_destructive_and_blocked_items_first() -> None:
     items = [
-        item("stays", "keep"),
-        item("new", "create"),
-        item("new-taking", "create", takes_over=TAKES),
-        item("changed", "update"),
-        item("absorbing", "adopt", absorbs=["helm"]),
-        item("unseen", "create", "unknown"),
-        item("refused", "blocked"),
-        item("immutable", "replace"),
-        item("left", "prune"),
+        make_item("kept", "keep"),
+        make_item("new", "create"),
+        make_item("takeover", "create", ownership=OwnershipChanges(takeovers=TAKEOVERS)),
+        make_item("updated", "update"),
+        make_item("migrated", "adopt", ownership=OwnershipChanges(migrated_managers=["helm"])),
+        make_item("unknown", "create", "unknown"),
+        make_item("rejected", "blocked"),
+        make_item("replaced", "replace"),
+        make_item("pruned", "prune"),
     ]
-    ranked = sorted(items, key=importance)
-    assert names(ranked) == "immutable left unseen refused new-taking absorbing changed new stays"
+    ranked = sorted(items, key=get_display_rank)
+    assert join_names(ranked) == "replaced pruned unknown rejected takeover migrated updated new kept"
 
 
 @pytest.mark.parametrize(
-    ("most", "chosen"), [(0, ""), (1, "left"), (2, "new-1 left"), (3, "new-1 new-2 left"), (9, "new-1 new-2 left")]
+    ("limit", "selected"), [(0, ""), (1, "stale"), (2, "a stale"), (3, "a b stale"), (9, "a b stale")]
 )
-def test_most_important_items_keep_their_original_order(most: int, chosen: str) -> None:
-    assert (
-        names(most_important([item("new-1", "create"), item("new-2", "create"), item("left", "prune")], most)) == chosen
-    )
+def test_most_important_items_keep_their_original_order(limit: int, selected: str) -> None:
+    items = [make_item("a", "create"), make_item("b", "create"), make_item("stale", "prune")]
+    assert join_names(select_top_items(items, limit)) == selected
 
 
 def test_pending_items_exclude_kept_and_unchanged_objects() -> None:
-    plan = every_sort().plan
+    plan = make_full_addon().plan
     assert plan is not None
-    assert names(pending_items(plan)) == "new why coming changed taken immutable left refused unseen"
-    both = [item("a", "update", "unknown")]
-    assert pending_items(addon("app", both).plan or plan) == both
+    assert join_names(get_pending_items(plan)) == "new text simulated updated adopted replaced pruned rejected unknown"
+
+
+def test_unknown_change_is_listed_once() -> None:
+    items = [make_item("a", "update", "unknown")]
+    assert get_pending_items(Plan("app", "", "", items)) == items
 
 
 def test_ignored_fields_are_reported_but_generated_fields_are_not() -> None:
-    generated, ignored = YieldedField(".data.a", "", MADE_UP), YieldedField(".data.b", "", "ignored")
+    generated, ignored = (
+        IgnoredField(".data.a", "", Reason(code)) for code in (Code.GENERATED_VALUE, Code.IGNORE_RULE)
+    )
     items = [
-        item("a", yields=[generated]),
-        item("b", yields=[generated, ignored]),
-        item("c", "update", yields=[generated]),
+        make_item("a", ownership=OwnershipChanges(ignored_fields=[generated])),
+        make_item("b", ownership=OwnershipChanges(ignored_fields=[generated, ignored])),
+        make_item("c", "update", ownership=OwnershipChanges(ignored_fields=[generated])),
     ]
-    plan = addon("web", items).plan
-    assert plan is not None
-    assert names(told_items(plan)) == "b c"
+    assert join_names(get_reportable_items(Plan("app", "", "", items))) == "b c"
 
 
 @pytest.mark.parametrize(
     ("items", "lines"),
     [
         ([], []),
-        ([item("a", warnings=["old", "old"])], ["ConfigMap web/a: old"]),
-        ([item("a", warnings=["old"]), item("b", warnings=["old"])], ["ConfigMap web/a: old (and 1 more object)"]),
-        ([item(f"o{number}", warnings=["old"]) for number in range(1000)],
+        ([make_item("a", warnings=["old", "old"])], ["ConfigMap web/a: old"]),
+        ([make_item(name, warnings=["old"]) for name in "ab"], ["ConfigMap web/a: old (and 1 more object)"]),
+        ([make_item(f"o{number}", warnings=["old"]) for number in range(1000)],
          ["ConfigMap web/o0: old (and 999 more objects)"]),
-        ([item("a", warnings=[f"w{number}" for number in range(1000)])],
+        ([make_item("a", warnings=[f"w{number}" for number in range(1000)])],
          ["ConfigMap web/a: w0", "ConfigMap web/a: w1", "… 998 more warnings"]),
-        ([item("a", warnings=["two\nlines\x1b[2J"])], ["ConfigMap web/a: two lines\ufffd[2J"]),
+        ([make_item("a", warnings=["two\nlines\x1b[2J"])], ["ConfigMap web/a: two lines\ufffd[2J"]),
     ],
 )  # fmt: skip
 def test_repeated_warnings_are_reported_once(items: list[PlanItem], lines: list[str]) -> None:
-    assert warning_lines(items, 2) == lines
+    assert format_warnings(items, 2) == lines
 
 
 def test_ownership_changes_are_summarized_in_lines() -> None:
-    made = changed(
-        "a",
-        takes_over=TAKES * 3,
-        yields=[YieldedField(".spec.replicas", "hpa", "autoscaled"), YieldedField(".x", "", "it is not set")],
-        absorbs=["helm", "kubectl\n"],
-        removes=[".metadata.annotations.x"],
+    reason, repair = make_reason("details"), ManagedFieldsRepair("helm", "x.io/v1")
+    ownership = OwnershipChanges(
+        takeovers=TAKEOVERS * 3,
+        shared_fields=[SharedField("flux", ".data.a")],
+        ignored_fields=[IgnoredField(".spec.replicas", "hpa", reason), IgnoredField(".x", "", reason)],
+        migrated_managers=["helm", "kubectl\n"],
+        removed_fields=[".metadata.annotations.x"],
+        repairs=[repair],
     )
-    assert ownership_lines(made, 2) == [
-        "takes .spec.replicas from kubectl",
-        "takes .spec.replicas from kubectl",
+    assert format_ownership_changes(make_item("a", "update", ownership=ownership), 2) == [
+        "takes over .spec.replicas from kubectl",
+        "takes over .spec.replicas from kubectl",
         "… 1 more",
-        "leaves .spec.replicas to hpa: autoscaled",
-        "leaves .x as it is: it is not set",
-        "absorbs the fields of helm",
-        "absorbs the fields of kubectl",
+        "shares .data.a with flux",
+        "ignores .spec.replicas (managed by hpa): details",
+        "ignores .x: details",
+        "migrates field ownership from helm",
+        "migrates field ownership from kubectl",
         "removes .metadata.annotations.x",
+        f"repairs {repair.description}",
     ]
-    assert ownership_lines(changed("a"), 2) == []
+    assert format_ownership_changes(make_item("a", "update"), 2) == []
 
 
 def test_truncated_list_counts_omitted_lines() -> None:
-    assert (bounded(["a", "b"], 2), bounded(["a", "b", "c"], 2)) == (["a", "b"], ["a", "b", "… 1 more"])
+    assert (truncate_lines(["a", "b"], 2), truncate_lines(["a", "b", "c"], 2)) == (["a", "b"], ["a", "b", "… 1 more"])
 
 
-def test_addon_without_plan_is_pending_if_outcome_is() -> None:
-    assert [addon("x", None, {"pending": True}).pending, addon("x", None).pending] == [True, False]
+def test_addon_without_plan_is_pending_if_result_is() -> None:
+    assert [make_addon("x", None, {"pending": True}).pending, make_addon("x", None).pending] == [True, False]
     # Pausing an add-on does not hide its changes from the reviewer.
-    assert addon("x", [item("a", "create")], {"pending": False}).pending is True
+    assert make_addon("x", [make_item("a", "create")], {"pending": False}).pending is True

@@ -1,279 +1,338 @@
-"""Tests for the summary table, the output files and the result of a run."""
+"""Tests for the summary table, the report files and the result of a run."""
 
 from __future__ import annotations
 
 import json
 import stat
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import jsonschema
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import PlanItem
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import (
-    AppliedObject,
-    ObjectResult,
-    Outcome,
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.bundle import UninstallReport
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.plan import (
+    HookPlan,
+    ObjectReason,
+    Origin,
+    PlanItem,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.plan_schema import PLAN_DOCUMENT_SCHEMA
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.result import AddonResult, AppliedObject
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code, Reason
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.files import ReportFiles
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.report.summary import (
-    FAIL_ON,
-    ReviewFiles,
+    COUNT_COLUMNS,
+    FAIL_ON_CHOICES,
     Summary,
-    summarise,
+    summarize_run,
 )
-from tests.support.fake_run import FACTS, FakeRun, item, key, synced
+from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.workspace import Intent
+from tests.support.fake_run import FACTS, FakeRun, make_item, make_key, make_synced_status
+from tests.support.plan_schema import PLAN_JSON_SCHEMA
+from tests.unit.engine.report.builders import make_create, make_reason
 
-BELOW = ". The summary above says why"
-
-
-def summary(run: FakeRun, *fail_on: str, file: str = "", keep: bool = True, **files: Any) -> Summary:
-    return summarise(run.session, list(fail_on), file, keep, ReviewFiles(**files))
-
-
-def applied(*actions: str) -> list[AppliedObject]:
-    return [AppliedObject(key(f"o{number}"), "v1", action, FACTS) for number, action in enumerate(actions)]
+REASON = make_reason("r")
+SKIPPED = Reason(Code.DEPENDENCY_FAILED, addon="db")
+PATH_OPTIONS = ("summary_file", "preview_path", "plan_path")
 
 
-def test_summary_table_lists_counts_and_reasons(run: FakeRun) -> None:
-    run.add("app").add("database")
-    run.outcome(Outcome("app", phase="Synced", applied=applied("create", "create", "update", "replace", "adopt"),
-                        planned={"unchanged": 12, "create": 9}, pruned=[ObjectResult(key("x"))],
-                        kept=[ObjectResult(key("data"), "protected")]))  # fmt: skip
-    run.outcome(Outcome("database", phase="Error", error="add-on database: Secret web/s: the API server refuses it"))
-    made = summary(run)
-    assert made.table == [
-        "add-on    phase   created  updated  adopted  unchanged  pruned  kept  why",
-        "app       Synced        2        2        1         12       1     1  kept: ConfigMap web/data (protected)",
-        "database  Error         0        0        0          0       0     0  Secret web/s: the API server refuses it",
-    ]  # fmt: skip
-    assert made.addons["app"]["kept_objects"] == ["ConfigMap web/data: protected"]
+def summarize(run: FakeRun, *fail_on: str, summary_file: str = "", keep: bool = True, **files: Any) -> Summary:
+    return summarize_run(run.run, list(fail_on), summary_file, keep, ReportFiles(**files))
 
 
-def test_check_mode_summary_counts_planned_actions(run: FakeRun) -> None:
-    run.info.check = True
-    run.add("app", status=synced())
-    planned = {
-        "create": 1, "update": 2, "adopt": 3, "unchanged": 4, "prune": 5, "keep": 6, "unknown": 7, "replace": 10,
-    }  # fmt: skip
-    run.outcome(Outcome("app", planned=planned, pending=True, unknown=7))
-    facts = summary(run).addons["app"]
-    counts = [facts[name] for name in ("created", "updated", "adopted", "unchanged", "pruned", "kept", "unknown")]
-    assert (counts, facts["phase"], facts["why"]) == ([1, 12, 3, 4, 5, 0, 7], "Synced", "changes pending; 7 unknown")
+def make_failure(name: str, message: str = "e", **fields: Any) -> AddonResult:
+    return AddonResult(name, "Error", Code.APPLY_FAILED, message, **fields)
+
+
+def make_reasons(names: str) -> list[ObjectReason]:
+    return [ObjectReason(make_key(name), REASON) for name in names]
+
+
+def add_planned(run: FakeRun, items: list[PlanItem], **fields: Any) -> FakeRun:
+    """Add the add-on `app` with a plan and the result that the queue step would give it."""
+    result = AddonResult("app")
+    result.update_from_plan(run.add("app", items=items, **fields).get_plan("app"))
+    return run.set_outcome(result)
+
+
+def add_mixed_addons(run: FakeRun) -> FakeRun:
+    """Add one add-on with changes, one that failed to render, and one whose definition was removed."""
+    add_planned(run, [make_create("new"), make_item("same")]).add("broken", objects=None)
+    run.info.set_intent("removed", Intent.ORPHAN)
+    run.set_outcome(AddonResult("removed", "Pending", Code.DEFINITION_REMOVED, "file removed", pending=True))
+    return run.set_outcome(make_failure("broken", "no such chart"))
+
+
+def test_table_lists_counts_and_messages(run: FakeRun) -> None:
+    actions = ("create", "create", "update", "replace", "adopt")
+    result = AddonResult(
+        "app",
+        "Synced",
+        applied=[AppliedObject(make_key(f"o{number}"), "v1", action, FACTS) for number, action in enumerate(actions)],
+        planned_counts={"unchanged": 12, "create": 9},
+        pruned=[make_key("x")],
+        kept=make_reasons("a"),
+    )
+    run.add("app").set_outcome(result)
+    run.add("database").set_outcome(make_failure("database", "Secret web/s: rejected", blocked=make_reasons("b")))
+    summary = summarize(run)
+    assert summary.table == [
+        "add-on    phase   created  updated  adopted  unchanged  pruned  kept  message",
+        "app       Synced        2        2        1         12       1     1  kept: ConfigMap web/a (r)",
+        "database  Error         0        0        0          0       0     0  Secret web/s: rejected",
+    ]
+    entry = {"reason": "CheckFailed", "message": "r"}
+    assert summary.addons["app"]["kept_objects"] == [{"object": "ConfigMap web/a", **entry}]
+    assert summary.addons["database"]["blocked_objects"] == [{"object": "ConfigMap web/b", **entry}]
+
+
+def test_preview_counts_planned_actions(run: FakeRun) -> None:
+    run.info.check_mode = True
+    run.add("app", status=make_synced_status())
+    planned = {"create": 1, "update": 2, "adopt": 3, "unchanged": 4, "prune": 5, "keep": 6, "unknown": 7, "replace": 10}
+    row = summarize(run.set_outcome(AddonResult("app", planned_counts=planned, pending=True))).addons["app"]
+    assert [row[name] for name in (*COUNT_COLUMNS, "unknown")] == [1, 12, 3, 4, 5, 0, 7]
+    assert (row["phase"], row["reason"], row["message"]) == ("Synced", "ChangesPending", "changes pending; 7 unknown")
 
 
 @pytest.mark.parametrize(
-    ("items", "check", "why"),
+    ("items", "check_mode", "message"),
     [
-        ([item("a", "create"), item("b", "update")], True, "changes pending"),
-        ([item("a", "prune")], True, "changes pending; deletes ConfigMap web/a"),
-        ([item(name, "prune") for name in "abcd"], True,
+        ([make_item("a", "create"), make_item("b", "update")], True, "changes pending"),
+        ([make_item("a", "prune")], True, "changes pending; deletes ConfigMap web/a"),
+        ([make_item(name, "prune") for name in "abcd"], True,
          "changes pending; deletes ConfigMap web/a, ConfigMap web/b and 2 more"),
-        ([item("a", "replace")], True, "changes pending; deletes and makes anew ConfigMap web/a"),
-        ([item("a", "create", "simulated"), item("b", "adopt", "simulated"), item("c", "keep", "unknown", reason="r")],
-         True,
+        ([make_item("a", "replace")], True, "changes pending; deletes and recreates ConfigMap web/a"),
+        ([make_item("a", "create", "simulated"), make_item("b", "adopt", "simulated"),
+          make_item("c", "keep", "unknown", reason=REASON)], True,
          "changes pending; 2 simulated; 1 unknown; kept: ConfigMap web/c (r)"),
-        ([item("a", "prune")], False, ""),
-        ([item("a")], True, ""),
+        ([make_item("a", "prune")], False, ""),
+        ([make_item("a")], True, ""),
     ],
 )  # fmt: skip
-def test_check_mode_summary_highlights_deletions_and_unverified_objects(
-    run: FakeRun, items: list[PlanItem], check: bool, why: str
+def test_preview_highlights_deletions_and_unverified_objects(
+    run: FakeRun, items: list[PlanItem], check_mode: bool, message: str
 ) -> None:
-    run.info.check = check
-    run.add("app", items=items)
-    outcome = Outcome("app")
-    outcome.note_plan(run.plan("app"))
-    assert summary(run.outcome(outcome)).addons["app"]["why"] == why
+    run.info.check_mode = check_mode
+    assert summarize(add_planned(run, items)).addons["app"]["message"] == message
 
 
 @pytest.mark.parametrize(
-    ("outcome", "phase", "why"),
+    ("result", "phase", "reason", "message"),
     [
-        (Outcome("app"), "OutOfSync", ""),
-        (Outcome("app", phase="Synced"), "Synced", ""),
-        (Outcome("app", phase="Blocked", message="add-on app: waits"), "Blocked", "waits"),
-        (Outcome("app", phase="Error", error="e", message="m"), "Error", "e"),
-        (Outcome("app", skipped="depends on db, which failed", message="m"), "OutOfSync",
-         "skipped: depends on db, which failed"),
-        (Outcome("app", dropped=True, message="gone"), "-", "gone"),
-        (Outcome("app", phase="Synced", unrecorded="the lock was lost"), "Synced", "the lock was lost"),
-        (Outcome("app", skipped="s", unrecorded="u"), "OutOfSync", "skipped: s; u"),
-        (Outcome("app", phase="Suspended", message="paused by annotation: two\nlines"), "Suspended",
-         "paused by annotation: two lines"),
-        (Outcome("app", phase="Suspended", message="by \x1b[2Jred\x07"), "Suspended", "by \ufffd[2Jred\ufffd"),
-        (Outcome("app", phase="Synced", kept=[ObjectResult(key(name), "r") for name in "abc"]), "Synced",
+        (AddonResult("app"), "OutOfSync", "", ""),
+        (AddonResult("app", "Synced"), "Synced", "Synced", ""),
+        (AddonResult("app", "Blocked", Code.ADOPTION_REQUIRED, "m"), "Blocked", "AdoptionRequired", "m"),
+        (make_failure("app"), "Error", "ApplyFailed", "e"),
+        (make_failure("app", skip_reason=SKIPPED), "Error", "DependencyFailed", f"skipped: {SKIPPED}"),
+        (AddonResult("app", "", Code.ORPHANED, "m", resource_deleted=True), "-", "Orphaned", "m"),
+        (AddonResult("app", "Synced", finalize_error="lock lost"), "Synced", "Synced", "lock lost"),
+        (AddonResult("app", skip_reason=REASON, finalize_error="f"), "OutOfSync", "CheckFailed", "f; skipped: r"),
+        (AddonResult("app", "Suspended", Code.PAUSED, "two\nlines"), "Suspended", "Paused", "two lines"),
+        (AddonResult("app", "Suspended", Code.PAUSED, "\x1b[2Jred\x07"), "Suspended", "Paused", "\ufffd[2Jred\ufffd"),
+        (AddonResult("app", "Synced", kept=make_reasons("abc")), "Synced", "Synced",
          "kept: ConfigMap web/a (r), ConfigMap web/b (r) and 1 more"),
-        (Outcome("app", phase="Error", error="e", kept=[ObjectResult(key("a"), "r")]), "Error", "e"),
+        (AddonResult("app", "Synced", released=make_reasons("a")), "Synced", "Synced",
+         "no longer managed: ConfigMap web/a (r)"),
+        (make_failure("app", kept=make_reasons("a")), "Error", "ApplyFailed", "e"),
     ],
 )  # fmt: skip
-def test_summary_reports_phase_and_reason(run: FakeRun, outcome: Outcome, phase: str, why: str) -> None:
-    run.add("app", status=synced(phase="OutOfSync"))
-    facts = summary(run.outcome(outcome)).addons["app"]
-    assert (facts["phase"], facts["why"]) == (phase, why)
+def test_row_has_phase_reason_and_message(
+    run: FakeRun, result: AddonResult, phase: str, reason: str, message: str
+) -> None:
+    run.add("app", status=make_synced_status(phase="OutOfSync"))
+    row = summarize(run.set_outcome(result)).addons["app"]
+    assert (row["phase"], row["reason"], row["message"]) == (phase, reason, message)
 
 
-def test_long_reason_is_printed_in_full_below_table(run: FakeRun) -> None:
+def test_long_message_is_printed_in_full_below_table(run: FakeRun) -> None:
     text = " ".join(["word"] * 60)
-    run.add("app").add("b").outcome(Outcome("app", phase="Error", error=text))
-    table = summary(run).table
+    table = summarize(run.add("app").add("b").set_outcome(make_failure("app", text))).table
     assert len(table[1]) < 180
     assert table[1].endswith("…")
     assert table[3:] == [f"app: {text}"]
 
 
-def test_summary_lists_valid_invalid_and_removed_addons_once(run: FakeRun) -> None:
-    run.add("app").add("left-out", here=False).add_invalid("broken").add_invalid("broken").add_invalid(
-        "", "x.yaml: bad"
-    )
-    run.info.removed.append("gone")
+def test_pod_logs_are_printed_below_table(run: FakeRun) -> None:
+    summary = summarize(run.add("app").set_outcome(make_failure("app", pod_logs=["first", "second"])))
+    assert summary.table[2:] == ["app: pod logs", "| first", "| second"]
+    assert summary.addons["app"]["pod_logs"] == ["first", "second"]
+
+
+@pytest.mark.parametrize(("check_mode", "comparable"), [(True, True), (True, False), (False, True)])
+def test_comparable_preview_ends_with_digests(run: FakeRun, check_mode: bool, comparable: bool) -> None:
+    run.info.check_mode, run.info.comparable = check_mode, comparable
+    table = summarize(add_planned(run, [make_create("a")])).table
+    line = f"To apply exactly this plan: -e addon_expect_digest=app:{run.get_plan('app').digest}"
+    assert table[2:] == ([line] if check_mode and comparable else [])
+
+
+def test_uninstall_preview_lists_deleted_and_kept_objects_and_hooks(run: FakeRun) -> None:
+    run.info.check_mode, run.info.comparable = True, False
+    hook = make_item("backup", "create", key=make_key("backup", "Job", "batch"), origin=Origin(event="pre-delete"))
+    plan = {"uninstall": UninstallReport(finalizers=["will wait"]), "hooks": HookPlan("delete", ["pre-delete"], [hook])}
+    add_planned(run, [make_item("a", "prune"), make_item("b", "keep", reason=REASON)], plan=plan)
+    run.info.set_intent("app", Intent.UNINSTALL)
+    summary = summarize(run)
+    assert summary.addons["app"]["reason"] == "UninstallPending"
+    assert summary.table[2:] == [
+        "app: uninstall preview",
+        "| delete: ConfigMap web/a",
+        "| keep: ConfigMap web/b (r)",
+        "| will wait",
+        "| run: pre-delete hook Job web/backup, which can also delete kept objects",
+    ]
+
+
+def test_lists_valid_invalid_and_removed_addons_once(run: FakeRun) -> None:
+    run.add("app").add("excluded", selected=False).add_invalid("broken").add_invalid("broken")
+    run.add_invalid("", "x.yaml: bad").info.set_intent("removed", Intent.ORPHAN)
     run.info.warnings.append("uncommitted changes")
-    made = summary(run)
-    assert list(made.addons) == ["app", "broken", "gone"]
-    assert made.table[-2:] == ["x.yaml: bad", "warning: uncommitted changes"]
+    summary = summarize(run)
+    assert list(summary.addons) == ["app", "broken", "removed"]
+    assert (summary.addons["broken"]["phase"], summary.addons["broken"]["reason"]) == ("Error", "InvalidDefinition")
+    assert summary.table[-2:] == ["x.yaml: bad", "warning: uncommitted changes"]
 
 
 def test_run_without_addons_succeeds(run: FakeRun) -> None:
-    assert summary(run, *FAIL_ON) == Summary({}, ["no add-ons"], "")
+    assert summarize(run, *FAIL_ON_CHOICES) == Summary({}, ["no add-ons"], "")
 
 
 @pytest.mark.parametrize(
-    ("outcome", "fail_on", "failure"),
+    ("result", "fail_on", "error"),
     [
-        (Outcome("app", phase="Error", error="e"), ["Error"], "app is Error"),
-        (Outcome("app", phase="Error", error="e"), [], ""),
-        (Outcome("app", phase="Blocked"), ["Error"], ""),
-        (Outcome("app", phase="Blocked"), ["Error", "Blocked"], "app is Blocked"),
-        (Outcome("app", phase="OutOfSync", pending=True), ["OutOfSync"], "app is OutOfSync"),
-        (Outcome("app", phase="Synced", unknown=2), ["Error"], ""),
-        (Outcome("app", phase="Synced", unknown=2), ["unknown"], "app has 2 objects that could not be checked"),
-        (Outcome("app", pending=True), ["Error", "unknown"], ""),
-        (Outcome("app", pending=True), ["changes"], "app has changes pending"),
-        (Outcome("app", phase="Suspended"), list(FAIL_ON), ""),
-        (Outcome("app", skipped="s"), list(FAIL_ON), ""),
-        (Outcome("app", phase="Synced", unrecorded="u"), [], "app could not be recorded"),
+        (make_failure("app"), ["Error"], "1 add-on failed: app"),
+        (make_failure("app"), [], ""),
+        (AddonResult("app", "Blocked"), ["Error"], ""),
+        (AddonResult("app", "Blocked"), ["Error", "Blocked"], "1 add-on blocked: app"),
+        (AddonResult("app", "OutOfSync", pending=True), ["changes", "OutOfSync"], "1 add-on out of sync: app"),
+        (AddonResult("app", "Synced", planned_counts={"unknown": 2}), ["Error"], ""),
+        (AddonResult("app", "Synced", planned_counts={"unknown": 2}), ["unknown"],
+         "1 add-on with objects that could not be checked: app"),
+        (AddonResult("app", pending=True), ["Error", "unknown"], ""),
+        (AddonResult("app", pending=True), ["changes"], "1 add-on with pending changes: app"),
+        (AddonResult("app", "Suspended"), list(FAIL_ON_CHOICES), ""),
+        (AddonResult("app", skip_reason=SKIPPED, pending=True), list(FAIL_ON_CHOICES), ""),
+        (AddonResult("app", "Synced", finalize_error="f"), [],
+         "cannot write the status or release the lock of 1 add-on: app"),
     ],
-)
-def test_fail_on_selects_outcomes_that_fail_play(
-    run: FakeRun, outcome: Outcome, fail_on: list[str], failure: str
+)  # fmt: skip
+def test_fail_on_selects_results_that_fail_play(
+    run: FakeRun, result: AddonResult, fail_on: list[str], error: str
 ) -> None:
-    run.add("app").outcome(outcome)
-    assert summary(run, *fail_on).failure == (failure + BELOW if failure else "")
+    assert summarize(run.add("app").set_outcome(result), *fail_on).error == error
 
 
 @pytest.mark.parametrize("phase", ["Error", "Blocked", "OutOfSync"])
 def test_phase_of_previous_run_does_not_fail_play(run: FakeRun, phase: str) -> None:
-    run.info.check = True
-    run.add("app", status=synced(phase=phase)).outcome(Outcome("app", planned={"unchanged": 1}))
-    made = summary(run, *FAIL_ON)
-    assert (made.failure, made.addons["app"]["phase"]) == ("", phase)
+    run.info.check_mode = True
+    summary = summarize(add_planned(run, [make_item("a")], status=make_synced_status(phase=phase)), *FAIL_ON_CHOICES)
+    assert (summary.error, summary.addons["app"]["phase"]) == ("", phase)
 
 
 def test_failure_lists_all_failed_addons_and_unnamed_files(run: FakeRun) -> None:
-    run.add("app").add("b").add_invalid("", "x.yaml: bad")
-    run.outcome(Outcome("app", phase="Error")).outcome(Outcome("b", phase="Error"))
-    assert summary(run, "Error").failure == f"app is Error; b is Error; x.yaml: bad{BELOW}"
-    assert summary(run, "Blocked").failure == ""
+    run.add("c").add("d").add_invalid("", "x.yaml: bad").set_outcome(make_failure("c")).set_outcome(make_failure("d"))
+    assert summarize(run, "Error").error == "2 add-ons failed: c, d; x.yaml: bad"
+    assert summarize(run, "Blocked").error == ""
+
+
+def test_redacts_rows_and_render_warnings_in_all_outputs(run: FakeRun, tmp_path: Path) -> None:
+    password = "correct-horse-battery-staple"
+    metadata = {"name": "db", "namespace": "web"}
+    run.add(
+        "app", objects=[{"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"a": password}}]
+    )
+    bundle = run.directory.load_bundle("app")
+    assert bundle is not None
+    run.directory.save_bundle(replace(bundle, warnings=[f"chart prints {password}"]))
+    # The message is truncated in the middle of the password.
+    run.set_outcome(AddonResult("app", "Synced", finalize_error=f"{'x' * 1980} {password}", pod_logs=[password]))
+    paths: dict[str, Any] = {name: str(tmp_path / name) for name in PATH_OPTIONS}
+    summary = summarize(run, keep=False, **paths)
+    for output in (repr(summary), *(Path(path).read_text() for path in paths.values())):
+        assert "<secret " in output
+        assert "correct-horse" not in output
 
 
 def test_writes_private_summary_file(run: FakeRun, tmp_path: Path) -> None:
     path = tmp_path / "summary.json"
-    made = summary(run.add("app").outcome(Outcome("app", phase="Synced")), file=str(path))
-    content: dict[str, Any] = json.loads(path.read_text())
-    assert content == {"run": "run1", "commit": run.info.commit, "check": False, "addons": made.addons}
+    summary = summarize(run.add("app").set_outcome(AddonResult("app", "Synced")), summary_file=str(path))
+    expected = {"run": "run1", "commit": run.info.commit, "check": False, "addons": summary.addons}
+    assert json.loads(path.read_text()) == expected
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_unwritable_summary_file_fails_run_but_keeps_summary(run: FakeRun, tmp_path: Path) -> None:
-    path = tmp_path / "no/such/folder/summary.json"
-    made = summary(run.add("app").outcome(Outcome("app", phase="Synced")), file=str(path), keep=False)
-    assert made.failure == f"{path} can't be written (No such file or directory){BELOW}"
-    assert (list(made.addons), run.directory.path.exists()) == (["app"], False)
-
-
-def planned(run: FakeRun) -> FakeRun:
-    """Add one add-on with changes, one that failed to render, and one whose definition was removed."""
-    run.add("app", items=[item("new", "create", after="a: 1\n"), item("same")]).add("broken", objects=None)
-    run.info.removed.append("gone")
-    outcome = Outcome("app")
-    outcome.note_plan(run.plan("app"))
-    run.outcome(outcome).outcome(Outcome("broken", phase="Error", error="add-on broken: no such chart"))
-    return run.outcome(Outcome("gone", phase="Pending", message="its definition left git", pending=True))
-
-
-@pytest.mark.parametrize("check", [True, False])
-def test_writes_private_preview_file(run: FakeRun, tmp_path: Path, check: bool) -> None:
-    run.info.check = check
+@pytest.mark.parametrize("check_mode", [True, False])
+def test_writes_private_preview_file(run: FakeRun, tmp_path: Path, check_mode: bool) -> None:
+    run.info.check_mode = check_mode
     path = tmp_path / "preview.md"
-    summary(planned(run), preview=str(path), keep=False)
+    summarize(add_mixed_addons(run), preview_path=str(path), keep=False)
     text = path.read_text()
-    for part in (
-        "**create** `ConfigMap web/new`",
-        "+a: 1",
-        "no such chart",
-        "its definition left git",
-        "https://server",
-    ):
+    for part in ("**create** `ConfigMap web/new`", "+a: 1", "no such chart", "file removed", "https://server"):
         assert part in text
     assert "run1" not in text
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-@pytest.mark.parametrize("check", [True, False])
-def test_writes_private_plan_file_matching_schema(run: FakeRun, tmp_path: Path, check: bool) -> None:
-    run.info.check = check
+@pytest.mark.parametrize("check_mode", [True, False])
+def test_writes_private_plan_file_matching_schema(run: FakeRun, tmp_path: Path, check_mode: bool) -> None:
+    run.info.check_mode = check_mode
     path = tmp_path / "plan.json"
-    made = summary(planned(run), plan=str(path), keep=False)
+    summary = summarize(add_mixed_addons(run), plan_path=str(path), keep=False)
     document = json.loads(path.read_text())
-    jsonschema.Draft202012Validator(PLAN_DOCUMENT_SCHEMA).validate(document)
-    assert {name: one["planned"] for name, one in document["addons"].items()} == {
+    jsonschema.Draft202012Validator(PLAN_JSON_SCHEMA).validate(document)
+    addons = document["addons"]
+    assert {name: addon["planned"] for name, addon in addons.items()} == {
         "app": True,
         "broken": False,
-        "gone": False,
+        "removed": False,
     }
-    assert [document["addons"][name]["why"] for name in made.addons] == [one["why"] for one in made.addons.values()]
-    assert (document["check"], document["commit"]) == (check, run.info.commit)
+    for name, row in summary.addons.items():
+        assert (addons[name]["reason"], addons[name]["message"]) == (row["reason"], row["message"])
+    assert (document["check"], document["commit"]) == (check_mode, run.info.commit)
+    assert (summary.plan_outline is not None) is check_mode
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
 def test_preview_file_respects_size_limit(run: FakeRun, tmp_path: Path) -> None:
-    run.add("app", items=[item(f"o{number}", "create", after="a: 1\n") for number in range(100)])
-    sizes = {}
-    for size in (600, 5000, 0):
-        summary(run, preview=str(tmp_path / "preview.md"), preview_size=size)
-        sizes[size] = (tmp_path / "preview.md").stat().st_size
-    assert (sizes[600] <= 600, 600 < sizes[5000] <= 5000, sizes[0] > 5000) == (True, True, True)
+    run.add("app", items=[make_create(f"o{number}") for number in range(100)])
+    path, sizes = tmp_path / "preview.md", {}
+    for limit in (600, 5000, 0):
+        summarize(run, preview_path=str(path), preview_max_bytes=limit)
+        sizes[limit] = path.stat().st_size
+    assert sizes[600] <= 600 < sizes[5000] <= 5000 < sizes[0]
 
 
 def test_rejects_preview_size_below_minimum(run: FakeRun, tmp_path: Path) -> None:
     path = tmp_path / "preview.md"
-    made = summary(planned(run), preview=str(path), preview_size=100)
-    assert made.failure == f"{path} is not written: a preview takes 500 bytes or more, or 0 for no limit{BELOW}"
+    summary = summarize(add_mixed_addons(run), preview_path=str(path), preview_max_bytes=100)
+    assert summary.error == f"cannot write {path}: the preview size must be at least 500 bytes, or 0 for no limit"
     assert not path.exists()
 
 
-@pytest.mark.parametrize("bad", ["file", "preview", "plan"])
-def test_unwritable_output_file_does_not_prevent_others(run: FakeRun, tmp_path: Path, bad: str) -> None:
-    paths: dict[str, Any] = {name: str(tmp_path / name) for name in ("file", "preview", "plan")}
-    paths[bad] = str(tmp_path / "no/such/folder" / bad)
-    made = summary(planned(run), **paths)
-    assert made.failure == f"{paths[bad]} can't be written (No such file or directory){BELOW}"
-    assert [name for name, path in paths.items() if Path(path).exists()] == [name for name in paths if name != bad]
-    assert list(made.addons) == ["app", "broken", "gone"]
+@pytest.mark.parametrize("unwritable", PATH_OPTIONS)
+def test_unwritable_file_fails_run_but_does_not_prevent_other_outputs(
+    run: FakeRun, tmp_path: Path, unwritable: str
+) -> None:
+    paths: dict[str, Any] = {name: str(tmp_path / name) for name in PATH_OPTIONS}
+    paths[unwritable] = str(tmp_path / "no/such/directory" / unwritable)
+    summary = summarize(add_mixed_addons(run), keep=False, **paths)
+    assert summary.error == f"cannot write {paths[unwritable]}: No such file or directory"
+    assert [name for name, path in paths.items() if not Path(path).exists()] == [unwritable]
+    assert (list(summary.addons), run.directory.path.exists()) == (["app", "broken", "removed"], False)
 
 
 @pytest.mark.parametrize("keep", [True, False])
 def test_removes_run_directory_unless_kept(run: FakeRun, keep: bool) -> None:
-    summary(run.add("app"), keep=keep)
+    summarize(run.add("app"), keep=keep)
     assert run.directory.path.exists() is keep
 
 
-def test_summary_strips_terminal_control_characters(run: FakeRun) -> None:
+def test_strips_terminal_control_characters(run: FakeRun) -> None:
     hostile = "\x1b[2J\u202e\n" + "x" * 5000
-    run.add("app", status=synced(phase=f"Synced{hostile}")).add_invalid("", hostile)
+    run.add("app", status=make_synced_status(phase=f"Synced{hostile}")).add_invalid("", hostile)
     run.info.warnings.append(hostile)
-    run.outcome(Outcome("app", message=hostile))
-    made = summary(run, "Error")
-    lines = [*made.table, made.failure, made.addons["app"]["why"]]
-    assert [line for line in lines if not line.isprintable() or len(line) > 2000 + len(BELOW)] == []
+    summary = summarize(run.set_outcome(AddonResult("app", message=hostile, pod_logs=[hostile])), "Error")
+    lines = [*summary.table, summary.error, summary.addons["app"]["message"]]
+    assert [line for line in lines if not line.isprintable() or len(line) > 2000] == []

@@ -12,7 +12,11 @@ import pytest
 import yaml
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError, CredentialError
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import AccessOptions, Credential, resolve
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import (
+    ConnectionOptions,
+    Credential,
+    resolve_credentials,
+)
 
 SERVER = "https://10.0.0.1:6443"
 SECRET = "s3cr3t-t0ken"
@@ -21,7 +25,7 @@ Write = Callable[..., Path]
 
 
 @pytest.fixture(autouse=True)
-def surroundings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def clean_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """Use an empty home directory and clear kubeconfig and proxy variables."""
     for name in ("KUBECONFIG", "KUBERNETES_SERVICE_HOST", "HTTPS_PROXY", "https_proxy", "ALL_PROXY", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
@@ -49,9 +53,9 @@ def write(tmp_path: Path) -> Write:
     return write
 
 
-def failure(**options: Any) -> AddonError:
+def resolve_error(**options: Any) -> AddonError:
     with pytest.raises(AddonError) as caught:
-        resolve(AccessOptions(**options))
+        resolve_credentials(ConnectionOptions(**options))
     assert SECRET not in str(caught.value)
     return caught.value
 
@@ -66,11 +70,11 @@ def test_reads_token_and_embedded_certificates_from_kubeconfig(write: Write) -> 
         **{"certificate-authority-data": encoded("CA"), "tls-server-name": "api", "proxy-url": "http://proxy:3128"},
     )
 
-    credential = resolve(AccessOptions(kubeconfig=str(path)))
+    credential = resolve_credentials(ConnectionOptions(kubeconfig=str(path)))
 
     assert credential == Credential(
         SERVER,
-        ca="CA",
+        ca_data="CA",
         client_certificate="CERT",
         client_key="KEY",
         token=f"Bearer {SECRET}",
@@ -89,7 +93,7 @@ def test_credential_files_are_relative_to_kubeconfig(write: Write, tmp_path: Pat
     for name, content in {"token": f"{SECRET}\n", "c.pem": "CERT", "k.pem": "KEY"}.items():
         (tmp_path / "a" / name).write_text(content)
 
-    credential = resolve(AccessOptions(kubeconfig=str(path)))
+    credential = resolve_credentials(ConnectionOptions(kubeconfig=str(path)))
 
     assert (credential.token, credential.client_certificate, credential.client_key) == (
         f"Bearer {SECRET}",
@@ -104,26 +108,28 @@ def test_merges_kubeconfigs_and_skips_missing_files(
     first, second = write(name="a"), write({"token": "other"}, name="b", context="prod")
     monkeypatch.setenv("KUBECONFIG", f"{tmp_path}/none:{first}:{second}")
 
-    assert resolve(AccessOptions(context="prod")).token == f"Bearer {SECRET}", "the first `me` wins, as in kubectl"
-    assert failure(context="test").hint == "the contexts there are: dev, prod"
+    assert resolve_credentials(ConnectionOptions(context="prod")).token == f"Bearer {SECRET}", (
+        "the first `me` wins, as in kubectl"
+    )
+    assert resolve_error(context="test").hint == "set addon_context to one of: dev, prod"
 
 
 def test_falls_back_to_kubeconfig_in_home_directory(write: Write, tmp_path: Path) -> None:
     (tmp_path / "home").mkdir()
     write(name="home/.kube/config")
 
-    assert resolve(AccessOptions()).token == f"Bearer {SECRET}"
+    assert resolve_credentials(ConnectionOptions()).token == f"Bearer {SECRET}"
 
 
 def test_reads_basic_auth_from_kubeconfig(write: Write) -> None:
-    credential = resolve(AccessOptions(kubeconfig=str(write({"username": "me", "password": "pw"}))))
+    credential = resolve_credentials(ConnectionOptions(kubeconfig=str(write({"username": "me", "password": "pw"}))))
 
-    assert (credential.token, credential.basic) == (None, f"Basic {encoded('me:pw')}")
+    assert (credential.token, credential.basic_auth) == (None, f"Basic {encoded('me:pw')}")
 
 
 @pytest.mark.parametrize("token", [SECRET, f"Bearer {SECRET}", f" bearer {SECRET}\n"])
 def test_host_and_token_options_need_no_kubeconfig(token: str) -> None:
-    credential = resolve(AccessOptions(host="10.0.0.1:6443/", api_key=token, validate_certs=False))
+    credential = resolve_credentials(ConnectionOptions(host="10.0.0.1:6443/", api_key=token, validate_certs=False))
 
     assert (credential.host, credential.token, credential.verify) == (SERVER, f"Bearer {SECRET}", False)
 
@@ -131,7 +137,7 @@ def test_host_and_token_options_need_no_kubeconfig(token: str) -> None:
 def test_token_option_replaces_kubeconfig_credentials(write: Write) -> None:
     path = write({"client-certificate-data": encoded("CERT"), "client-key-data": encoded("KEY")})
 
-    credential = resolve(AccessOptions(kubeconfig=str(path), api_key=SECRET))
+    credential = resolve_credentials(ConnectionOptions(kubeconfig=str(path), api_key=SECRET))
 
     assert (credential.client_certificate, credential.token) == (None, f"Bearer {SECRET}")
 
@@ -140,8 +146,8 @@ def test_reads_certificates_from_options(tmp_path: Path) -> None:
     for name in ("ca", "cert", "key"):
         (tmp_path / name).write_text(name.upper())
 
-    credential = resolve(
-        AccessOptions(
+    credential = resolve_credentials(
+        ConnectionOptions(
             host=SERVER,
             ca_cert=f"{tmp_path}/ca",
             client_cert=f"{tmp_path}/cert",
@@ -150,7 +156,7 @@ def test_reads_certificates_from_options(tmp_path: Path) -> None:
         )
     )
 
-    assert (credential.ca, credential.client_certificate, credential.client_key) == ("CA", "CERT", "KEY")
+    assert (credential.ca_data, credential.client_certificate, credential.client_key) == ("CA", "CERT", "KEY")
     assert credential.proxy == "http://user:pw@proxy:1"
     assert "pw" not in repr(credential)
 
@@ -159,15 +165,15 @@ def test_reads_proxy_from_environment(write: Write, monkeypatch: pytest.MonkeyPa
     monkeypatch.setenv("HTTPS_PROXY", "http://proxy:3128")
     monkeypatch.setenv("NO_PROXY", "10.0.0.0/8")
 
-    credential = resolve(AccessOptions(kubeconfig=str(write())))
+    credential = resolve_credentials(ConnectionOptions(kubeconfig=str(write())))
 
     assert (credential.proxy, credential.no_proxy) == ("http://proxy:3128", "10.0.0.0/8")
 
 
 def test_reports_when_no_api_server_is_configured() -> None:
-    assert str(failure()) == (
-        "nothing says which API server to use: there is no kubeconfig, no host, and this is not a pod."
-        " Set addon_kubeconfig / K8S_AUTH_KUBECONFIG."
+    assert str(resolve_error()) == (
+        "no API server is configured: cannot find a kubeconfig, a host option or an in-cluster configuration."
+        " Set addon_kubeconfig or K8S_AUTH_KUBECONFIG."
     )
 
 
@@ -175,38 +181,41 @@ def test_reports_missing_service_account_token_in_pod(monkeypatch: pytest.Monkey
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
 
-    assert failure().message == "service token file does not exist"
+    assert resolve_error().message == "service token file does not exist"
 
 
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        ("", "the kubeconfig has no current-context"),
-        ("{", "it is not YAML (line 1)"),
-        ("just text", "is no kubeconfig"),
-        ("contexts: []", "the kubeconfig has no current-context"),
-        ("current-context: dev", 'there is no context "dev"'),
+        ("", "current-context is not set"),
+        ("{", "invalid YAML at line 1"),
+        ("a string", "the file is not a valid kubeconfig"),
+        ("contexts: []", "current-context is not set"),
+        ("current-context: dev", 'context "dev" not found'),
         (
             f"users: [{{token: {SECRET}}}, {{token: {SECRET}}}]\ncurrent-context: x",
-            'an entry has no "name"',
+            'an entry is missing the required key "name"',
         ),
-        ("contexts: [{name: x, context: {cluster: c}}]\ncurrent-context: x", 'there is no cluster "c" with a server'),
+        (
+            "contexts: [{name: x, context: {cluster: c}}]\ncurrent-context: x",
+            'cluster "c" is not defined or has no server',
+        ),
         (
             f"contexts: [{{name: x, context: {{cluster: c, user: u}}}}]\ncurrent-context: x\n"
             f"clusters: [{{name: c, cluster: {{server: '{SERVER}'}}}}]\n"
             f"users: [{{name: v, user: {{token: {SECRET}}}}}]",
-            'there is no user "u"',
+            'user "u" not found',
         ),
         (
             f"contexts: [{{name: x, context: {{cluster: c, user: u}}}}]\ncurrent-context: x\n"
             f"clusters: [{{name: c, cluster: {{server: '{SERVER}'}}}}]\nusers: [{{name: u, user: {{as: root}}}}]",
-            'user "u" impersonates another account ("as"), which is not read from a kubeconfig',
+            'user "u" sets "as", but impersonation in a kubeconfig is not supported',
         ),
         (
             f"contexts: [{{name: x, context: {{cluster: c, user: u}}}}]\ncurrent-context: x\n"
             f"clusters: [{{name: c, cluster: {{server: '{SERVER}', certificate-authority: none.crt}}}}]\n"
             f"users: [{{name: u, user: {{token: {SECRET}}}}}]",
-            "file does not exist: {folder}/none.crt",
+            "file does not exist: {directory}/none.crt",
         ),
     ],
 )
@@ -214,30 +223,32 @@ def test_invalid_kubeconfig_error_names_file_and_problem(tmp_path: Path, content
     path = tmp_path / "kubeconfig"
     path.write_text(content)
 
-    error = failure(kubeconfig=str(path))
+    error = resolve_error(kubeconfig=str(path))
 
     assert isinstance(error, CredentialError)
-    assert error.message == message.format(folder=tmp_path)
+    assert error.message == message.format(directory=tmp_path)
     assert str(path) in error.subject
     assert error.hint
 
 
 def test_reports_missing_kubeconfig() -> None:
-    assert str(failure(kubeconfig="/none")) == (
-        "/none: there is no such kubeconfig. Check addon_kubeconfig / K8S_AUTH_KUBECONFIG."
+    assert str(resolve_error(kubeconfig="/none")) == (
+        "/none: kubeconfig not found. Check addon_kubeconfig or K8S_AUTH_KUBECONFIG."
     )
 
 
 def test_reports_kubeconfig_that_is_a_directory(tmp_path: Path) -> None:
-    assert failure(kubeconfig=str(tmp_path)).message == "it can't be read: is a directory"
+    assert resolve_error(kubeconfig=str(tmp_path)).message == "cannot read the file: is a directory"
 
 
 @pytest.mark.parametrize("token", [f"{SECRET}\nsecond line", f"{SECRET}\u201d"])
 def test_rejects_token_with_invalid_header_characters(token: str) -> None:
-    assert failure(host=SERVER, api_key=token).message == (
-        "the token of the given options has characters that a token can't have"
+    assert resolve_error(host=SERVER, api_key=token).message == (
+        "the token from the connection options contains invalid characters"
     )
 
 
 def test_rejects_server_url_with_credentials() -> None:
-    assert failure(host=f"https://me:{SECRET}@10.0.0.1").message == "the API server's address contains a user"
+    assert (
+        resolve_error(host=f"https://me:{SECRET}@10.0.0.1").message == "the API server URL must not contain credentials"
+    )

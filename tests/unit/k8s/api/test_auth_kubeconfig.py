@@ -11,22 +11,22 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth import (
-    AccessOptions,
+    ConnectionOptions,
     Credential,
-    kubeconfig_of,
-    resolve,
-    secrets_of,
+    build_kubeconfig,
+    get_secret_values,
+    resolve_credentials,
 )
 
 HOST = "https://10.0.0.1:6443"
 FULL = Credential(
     HOST,
-    ca="CA",
+    ca_data="CA",
     client_certificate="CERTIFICATE",
     client_key="THE-KEY",
     token="Bearer the-token",
     tls_server_name="kubernetes",
-    proxy="http://u:proxy-word@proxy:3128",
+    proxy="http://u:proxy-password@proxy:3128",
 )
 
 
@@ -46,15 +46,15 @@ def test_credentials_round_trip_through_kubeconfig(
     for name in ("HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy"):
         monkeypatch.delenv(name, raising=False)
     file = tmp_path / "config"
-    file.write_text(json.dumps(kubeconfig_of(credential)))
-    found = resolve(AccessOptions(kubeconfig=str(file)))
-    assert replace(found, source="", context="") == credential
+    file.write_text(json.dumps(build_kubeconfig(credential)))
+    resolved = resolve_credentials(ConnectionOptions(kubeconfig=str(file)))
+    assert replace(resolved, source="", context="") == credential
 
 
-def entry(credential: Credential) -> dict[str, Any]:
-    config = kubeconfig_of(credential)
-    found: dict[str, Any] = {**config["clusters"][0]["cluster"], **config["users"][0]["user"]}
-    return found
+def kubeconfig_fields(credential: Credential) -> dict[str, Any]:
+    config = build_kubeconfig(credential)
+    fields: dict[str, Any] = {**config["clusters"][0]["cluster"], **config["users"][0]["user"]}
+    return fields
 
 
 @pytest.mark.parametrize(
@@ -65,27 +65,27 @@ def entry(credential: Credential) -> dict[str, Any]:
         (replace(FULL, verify=False), "insecure-skip-tls-verify", True),
         (FULL, "insecure-skip-tls-verify", None),
         (FULL, "tls-server-name", "kubernetes"),
-        (FULL, "proxy-url", "http://u:proxy-word@proxy:3128"),
+        (FULL, "proxy-url", "http://u:proxy-password@proxy:3128"),
         # proxy-url applies to every host.
         (replace(FULL, no_proxy="10.0.0.0/8"), "proxy-url", None),
-        (replace(FULL, no_proxy="other"), "proxy-url", "http://u:proxy-word@proxy:3128"),
+        (replace(FULL, no_proxy="other"), "proxy-url", "http://u:proxy-password@proxy:3128"),
         (FULL, "token", "the-token"),
-        (Credential(HOST, basic=f"Basic {base64.b64encode(b'me:pass:word').decode()}"), "username", "me"),
-        (Credential(HOST, basic=f"Basic {base64.b64encode(b'me:pass:word').decode()}"), "password", "pass:word"),
+        (Credential(HOST, basic_auth=f"Basic {base64.b64encode(b'me:pass:word').decode()}"), "username", "me"),
+        (Credential(HOST, basic_auth=f"Basic {base64.b64encode(b'me:pass:word').decode()}"), "password", "pass:word"),
     ],
 )
 def test_credential_parts_map_to_kubeconfig_fields(credential: Credential, field: str, expected: Any) -> None:
-    assert entry(credential).get(field) == expected
+    assert kubeconfig_fields(credential).get(field) == expected
 
 
 def test_generated_kubeconfig_references_no_files_or_plugins() -> None:
-    text = json.dumps(kubeconfig_of(FULL))
-    assert "exec" not in text
-    assert "/" not in text.replace("https://", "").replace("http://", "").replace("\\/", "")
+    serialized = json.dumps(build_kubeconfig(FULL))
+    assert "exec" not in serialized
+    assert "/" not in serialized.replace("https://", "").replace("http://", "").replace("\\/", "")
 
 
 def test_lists_secret_parts_of_credentials() -> None:
-    assert {"the-token", "THE-KEY", "proxy-word"} <= secrets_of(FULL)
-    assert secrets_of(Credential(HOST, ca="CA")) == frozenset()
-    basic = Credential(HOST, basic=f"Basic {base64.b64encode(b'me:word').decode()}")
-    assert secrets_of(basic) == {"word"}
+    assert {"the-token", "THE-KEY", "proxy-password"} <= get_secret_values(FULL)
+    assert get_secret_values(Credential(HOST, ca_data="CA")) == frozenset()
+    basic = Credential(HOST, basic_auth=f"Basic {base64.b64encode(b'me:password').decode()}")
+    assert get_secret_values(basic) == {"password"}

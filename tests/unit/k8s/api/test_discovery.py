@@ -9,22 +9,22 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import ClusterError
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import (
+    ApiResource,
     Discovery,
-    Resource,
-    path_of,
-    read_discovery,
+    build_api_path,
+    parse_discovery,
 )
 
 ALL_VERBS = ["create", "delete", "get", "list", "patch"]
 
 
-def resource(plural: str, kind: str, scope: str = "Namespaced", verbs: Any = None, **more: Any) -> dict[str, Any]:
+def resource(plural: str, kind: str, scope: str = "Namespaced", verbs: Any = None, **extra: Any) -> dict[str, Any]:
     return {
         "resource": plural,
         "responseKind": {"group": "", "version": "", "kind": kind},
         "scope": scope,
         "verbs": ALL_VERBS if verbs is None else verbs,
-        **more,
+        **extra,
     }
 
 
@@ -69,11 +69,11 @@ GROUPS: list[dict[str, Any]] = [
 
 @pytest.fixture
 def discovery() -> Discovery:
-    return read_discovery("v1.37.2", GROUPS)
+    return parse_discovery("v1.37.2", GROUPS)
 
 
 def test_finds_resource_by_group_version_and_kind(discovery: Discovery) -> None:
-    assert discovery.find("", "v1", "Pod") == Resource(
+    assert discovery.find("", "v1", "Pod") == ApiResource(
         "", "v1", "Pod", "pods", True, tuple(ALL_VERBS), ("log", "status")
     )
     assert discovery.find("", "v1", "pods") is None
@@ -81,34 +81,34 @@ def test_finds_resource_by_group_version_and_kind(discovery: Discovery) -> None:
 
 
 def test_versions_follow_server_preference(discovery: Discovery) -> None:
-    assert discovery.versions_of("autoscaling", "HorizontalPodAutoscaler") == ["v2", "v1"]
-    preferred = discovery.preferred("autoscaling", "HorizontalPodAutoscaler")
+    assert discovery.list_versions("autoscaling", "HorizontalPodAutoscaler") == ["v2", "v1"]
+    preferred = discovery.find_preferred("autoscaling", "HorizontalPodAutoscaler")
     assert preferred is not None
     assert preferred.api_version == "autoscaling/v2"
-    assert discovery.preferred("autoscaling", "Nothing") is None
+    assert discovery.find_preferred("autoscaling", "Nothing") is None
 
 
 def test_prefers_readable_resource_when_several_share_a_kind(discovery: Discovery) -> None:
-    found = discovery.find("project.openshift.io", "v1", "Project")
-    assert found is not None
-    assert found.plural == "projects"
+    project = discovery.find("project.openshift.io", "v1", "Project")
+    assert project is not None
+    assert project.plural == "projects"
 
 
 def test_stale_group_is_unknown_rather_than_absent(discovery: Discovery) -> None:
-    assert discovery.stale == ["metrics.k8s.io/v1beta1"]
-    assert discovery.group_is_stale("metrics.k8s.io")
-    assert not discovery.group_is_stale("custom.metrics.k8s.io")
-    assert not discovery.group_is_stale("")
+    assert discovery.stale_group_versions == ["metrics.k8s.io/v1beta1"]
+    assert discovery.is_group_stale("metrics.k8s.io")
+    assert not discovery.is_group_stale("custom.metrics.k8s.io")
+    assert not discovery.is_group_stale("")
 
 
 def test_detects_stale_core_group() -> None:
-    stale = read_discovery("v1", [{"metadata": {}, "versions": [{"version": "v1", "freshness": "Stale"}]}])
-    assert stale.group_is_stale("")
-    assert not stale.group_is_stale("v1")
+    stale = parse_discovery("v1", [{"metadata": {}, "versions": [{"version": "v1", "freshness": "Stale"}]}])
+    assert stale.is_group_stale("")
+    assert not stale.is_group_stale("v1")
 
 
 def test_lists_api_versions_for_helm(discovery: Discovery) -> None:
-    versions = discovery.api_versions()
+    versions = discovery.list_api_versions()
 
     assert versions[:3] == ["v1", "autoscaling/v2", "autoscaling/v1"]
     assert "custom.metrics.k8s.io/v1beta1" in versions
@@ -121,8 +121,8 @@ def test_discovery_round_trips_through_json(discovery: Discovery) -> None:
     assert Discovery.from_json(json.loads(json.dumps(discovery.to_json()))) == discovery
 
 
-PODS = Resource("", "v1", "Pod", "pods", True, (), ())
-ROLES = Resource("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles", False, (), ())
+PODS = ApiResource("", "v1", "Pod", "pods", True, (), ())
+ROLES = ApiResource("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles", False, (), ())
 
 
 @pytest.mark.parametrize(
@@ -137,10 +137,10 @@ ROLES = Resource("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles
         (ROLES, ("", "a/b?c"), "/apis/rbac.authorization.k8s.io/v1/clusterroles/a%2Fb%3Fc"),
     ],
 )
-def test_builds_escaped_resource_paths(resource: Resource, arguments: tuple[str, ...], path: str) -> None:
-    assert path_of(resource, *arguments) == path
+def test_builds_escaped_resource_paths(resource: ApiResource, arguments: tuple[str, ...], path: str) -> None:
+    assert build_api_path(resource, *arguments) == path
 
 
 def test_path_of_namespaced_object_requires_namespace() -> None:
-    with pytest.raises(ClusterError, match="Pod a: has no namespace"):
-        path_of(PODS, "", "a")
+    with pytest.raises(ClusterError, match="Pod a: a namespace is required"):
+        build_api_path(PODS, "", "a")

@@ -6,8 +6,11 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.jobs import failure_of, standing_of
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.status import end_of
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.health.jobs import (
+    compute_job_progress,
+    format_job_failure,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.status import get_terminal_phase
 
 JOB = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "h"}}
 
@@ -23,40 +26,44 @@ def waiting(reason: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(
-    ("pods", "rejection", "text", "patience"),
+    ("pods", "creation_error", "message", "grace_period"),
     [
-        ([], "", "it has no pod", None),
-        ([], "exceeded quota", "it does not start: exceeded quota", 30),
+        ([], "", "the Job has no pods", None),
+        ([], "exceeded quota", "cannot create a pod: exceeded quota", 30),
         ([waiting("ContainerCreating")], "", "ContainerCreating", None),
         ([waiting("PodInitializing")], "", "PodInitializing", None),
-        ([waiting("ImagePullBackOff")], "", "it does not start: pod p: container c0: ImagePullBackOff", 150),
-        ([waiting("CreateContainerConfigError")], "", "it does not start", 150),
-        ([waiting("InvalidImageName")], "", "it does not start", 0),
+        ([waiting("ImagePullBackOff")], "", "pod p cannot start: container c0: ImagePullBackOff", 150),
+        ([waiting("CreateContainerConfigError")], "", "cannot start", 150),
+        ([waiting("InvalidImageName")], "", "cannot start", 0),
         ([pod("Failed", {"terminated": {"exitCode": 1}})], "", "exit code 1", None),
-        ([pod("Running", {"terminated": {"exitCode": 0}}, {"running": {}})], "", "c1 runs on; a sidecar", None),
+        ([pod("Running", {"terminated": {"exitCode": 0}}, {"running": {}})], "", "c1 is still running", None),
     ],
 )
 def test_unfinished_hook_has_reason_and_grace_period(
-    pods: list[Any], rejection: str, text: str, patience: int | None
+    pods: list[Any], creation_error: str, message: str, grace_period: int | None
 ) -> None:
-    standing = standing_of(JOB, pods, lambda: rejection, 600, str)
-    assert text in standing.text
-    assert (standing.patience if standing.obstacle else None) == patience
+    progress = compute_job_progress(JOB, pods, lambda: creation_error, 600, str)
+    assert message in progress.message
+    assert (progress.grace_period if progress.blocker else None) == grace_period
 
 
 @pytest.mark.parametrize(
-    ("condition", "end"),
+    ("condition", "phase"),
     [("SuccessCriteriaMet", ""), ("FailureTarget", ""), ("Complete", "Succeeded"), ("Failed", "Failed")],
 )
-def test_only_terminal_conditions_end_a_job(condition: str, end: str) -> None:
-    assert end_of(JOB | {"status": {"succeeded": 1, "conditions": [{"type": condition, "status": "True"}]}}) == end
+def test_only_terminal_conditions_end_a_job(condition: str, phase: str) -> None:
+    assert (
+        get_terminal_phase(JOB | {"status": {"succeeded": 1, "conditions": [{"type": condition, "status": "True"}]}})
+        == phase
+    )
 
 
 def test_evicted_pod_failure_includes_reason() -> None:
     evicted = pod("Failed", reason="Evicted", message="the node was low on memory")
-    assert failure_of(evicted, [evicted], str).startswith("Evicted: the node was low on memory")
+    assert format_job_failure(evicted, [evicted], str).startswith("Evicted: the node was low on memory")
 
 
-def test_termination_message_is_masked_before_truncation() -> None:
-    failed = pod("Failed", {"terminated": {"exitCode": 1, "message": "." * 150 + "swordfish" * 5}})
-    assert "sword" not in failure_of(JOB, [failed], lambda text: text.replace("swordfish" * 5, "<secret>"))
+def test_container_message_is_redacted_before_truncation() -> None:
+    password = "sword fish " * 5
+    failed = pod("Failed", {"waiting": {"reason": "RunContainerError", "message": f"{'.' * 130} {password}"}})
+    assert format_job_failure(JOB, [failed], lambda message: message.replace(password, "<secret>")).endswith("<secret>")

@@ -6,9 +6,9 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.fieldpath import (
     FieldRule,
-    path_of_pointer,
-    paths_for,
-    why_never_ignored,
+    get_ignore_path_error,
+    get_rule_paths,
+    parse_json_pointer,
 )
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import ObjectKey
 
@@ -28,9 +28,9 @@ SECRET = ObjectKey("", "Secret", "web", "api")
     ],
 )
 def test_omitted_rule_selector_matches_every_object(match: dict[str, str], deployment: bool, secret: bool) -> None:
-    rule = FieldRule.of({"pointers": ["/spec/replicas", "/data"], **match})
+    rule = FieldRule.from_entry({"pointers": ["/spec/replicas", "/data"], **match})
     assert (rule.matches(DEPLOYMENT), rule.matches(SECRET)) == (deployment, secret)
-    assert paths_for([rule], DEPLOYMENT) == ([("spec", "replicas"), ("data",)] if deployment else [])
+    assert get_rule_paths([rule], DEPLOYMENT) == ([("spec", "replicas"), ("data",)] if deployment else [])
 
 
 @pytest.mark.parametrize(
@@ -43,7 +43,7 @@ def test_omitted_rule_selector_matches_every_object(match: dict[str, str], deplo
     ],
 )
 def test_pointers_are_parsed_as_rfc_6901(pointer: str, path: tuple[str, ...]) -> None:
-    assert path_of_pointer(pointer) == path
+    assert parse_json_pointer(pointer) == path
 
 
 @pytest.mark.parametrize(
@@ -62,7 +62,7 @@ def test_pointers_are_parsed_as_rfc_6901(pointer: str, path: tuple[str, ...]) ->
     ],
 )
 def test_identity_status_and_ownership_fields_cannot_be_ignored(pointer: str) -> None:
-    assert why_never_ignored(path_of_pointer(pointer))
+    assert get_ignore_path_error(parse_json_pointer(pointer))
 
 
 @pytest.mark.parametrize(
@@ -81,4 +81,4 @@ def test_identity_status_and_ownership_fields_cannot_be_ignored(pointer: str) ->
     ],
 )
 def test_ordinary_fields_can_be_ignored(pointer: str) -> None:
-    assert why_never_ignored(path_of_pointer(pointer)) == ""
+    assert get_ignore_path_error(parse_json_pointer(pointer)) == ""

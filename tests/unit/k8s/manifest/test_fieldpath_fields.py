@@ -7,11 +7,11 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.fieldpath import (
-    NOTHING,
-    emptied_in,
-    place_in,
-    value_at,
-    with_value,
+    MISSING,
+    find_emptied_fields,
+    find_live_path,
+    get_field,
+    with_field,
     without_fields,
 )
 
@@ -24,22 +24,22 @@ OBJECT: dict[str, Any] = {"spec": {"replicas": 3, "containers": [{"name": "main"
         (("spec", "replicas"), 3),
         (("spec", "none"), None),
         (("spec", "containers", "1", "name"), "other"),
-        (("spec", "containers", "2"), NOTHING),
-        (("spec", "containers", "01"), NOTHING),
-        (("spec", "containers", "-"), NOTHING),
-        (("spec", "containers", "name"), NOTHING),
-        (("spec", "replicas", "x"), NOTHING),
-        (("status",), NOTHING),
+        (("spec", "containers", "2"), MISSING),
+        (("spec", "containers", "01"), MISSING),
+        (("spec", "containers", "-"), MISSING),
+        (("spec", "containers", "name"), MISSING),
+        (("spec", "replicas", "x"), MISSING),
+        (("status",), MISSING),
         ((), OBJECT),
     ],
 )
 def test_returns_value_at_path(path: tuple[str, ...], value: Any) -> None:
-    found = value_at(OBJECT, path)
-    assert found is value or found == value
+    actual = get_field(OBJECT, path)
+    assert actual is value or actual == value
 
 
 @pytest.mark.parametrize(
-    ("live", "path", "place"),
+    ("live", "path", "live_path"),
     [
         ({"a": {"b": 1}}, ("a", "b"), ("a", "b")),
         ({"a": {}}, ("a", "b"), ("a", "b")),
@@ -54,30 +54,30 @@ def test_returns_value_at_path(path: tuple[str, ...], value: Any) -> None:
     ],
 )
 def test_finds_corresponding_field_in_live_object(
-    live: Any, path: tuple[str, ...], place: tuple[str, ...] | None
+    live: Any, path: tuple[str, ...], live_path: tuple[str, ...] | None
 ) -> None:
-    body = {"a": {"b": 2}, "l": [{"name": "x", "v": 2}], "m": [3]}
-    assert place_in(live, body, path) == place
+    desired = {"a": {"b": 2}, "l": [{"name": "x", "v": 2}], "m": [3]}
+    assert find_live_path(live, desired, path) == live_path
 
 
 def test_matches_volume_mounts_by_mount_path() -> None:
-    body = {"m": [{"name": "v", "mountPath": "/a"}, {"name": "v", "mountPath": "/b"}]}
+    desired = {"m": [{"name": "v", "mountPath": "/a"}, {"name": "v", "mountPath": "/b"}]}
     live = {"m": [{"name": "v", "mountPath": "/b", "readOnly": True}, {"name": "v", "mountPath": "/a"}]}
-    assert place_in(live, body, ("m", "0")) == ("m", "1")
-    assert place_in(live, body, ("m", "1")) == ("m", "0")
+    assert find_live_path(live, desired, ("m", "0")) == ("m", "1")
+    assert find_live_path(live, desired, ("m", "1")) == ("m", "0")
 
 
 def test_setting_and_removing_fields_returns_copies() -> None:
-    assert with_value({"a": [{"b": 1}]}, ("a", "0", "b"), 2) == {"a": [{"b": 2}]}
-    assert with_value({"a": [{"b": 1}, 5]}, ("a", "0"), NOTHING) == {"a": [5]}
-    assert with_value({"a": {}}, ("a", "new"), {}) == {"a": {"new": {}}}
+    assert with_field({"a": [{"b": 1}]}, ("a", "0", "b"), 2) == {"a": [{"b": 2}]}
+    assert with_field({"a": [{"b": 1}, 5]}, ("a", "0"), MISSING) == {"a": [5]}
+    assert with_field({"a": {}}, ("a", "new"), {}) == {"a": {"new": {}}}
     original = {"a": {"b": 1, "c": 2}, "d": [1, 2, 3]}
     assert without_fields(original, [("a", "b"), ("d", "2"), ("d", "0")]) == {"a": {"c": 2}, "d": [2]}
     assert original == {"a": {"b": 1, "c": 2}, "d": [1, 2, 3]}
 
 
 @pytest.mark.parametrize(
-    ("body", "live", "paths"),
+    ("desired", "live", "paths"),
     [
         ({"a": {}}, {"a": {"x": 1}}, [("a",)]),
         ({"a": []}, {"a": [1]}, [("a",)]),
@@ -97,5 +97,5 @@ def test_setting_and_removing_fields_returns_copies() -> None:
         ({"l": [{"e": {}}]}, {"l": [{"e": {"x": 1}}, {"e": {}}]}, []),
     ],
 )
-def test_finds_fields_that_desired_object_empties(body: Any, live: Any, paths: list[tuple[str, ...]]) -> None:
-    assert list(emptied_in(body, live)) == paths
+def test_finds_fields_that_desired_object_empties(desired: Any, live: Any, paths: list[tuple[str, ...]]) -> None:
+    assert list(find_emptied_fields(desired, live)) == paths

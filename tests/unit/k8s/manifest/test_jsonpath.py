@@ -1,4 +1,4 @@
-"""Evaluate the single-field subset of JSONPath that ``kubectl wait`` accepts."""
+"""Evaluate the single-field subset of JSONPath that `kubectl wait` accepts."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.jsonpath import JsonPath, as_text
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.jsonpath import JsonPath, format_scalar
 
 LIVE = {
     "metadata": {"annotations": {"example.com/a": "x", "b.c": "y"}, "labels": {}},
@@ -57,39 +57,39 @@ LIVE = {
     ],
 )
 def test_json_path_selects_values(path: str, values: list[Any]) -> None:
-    assert JsonPath.parse(path).values(LIVE) == values
+    assert JsonPath.parse(path).find_values(LIVE) == values
 
 
 @pytest.mark.parametrize(
-    ("path", "why"),
+    ("path", "message"),
     [
-        ("", "it is empty"),
-        ("{}", "it is empty"),
-        ("{.a", "a brace is missing"),
-        (".a}", "a brace is missing"),
-        ("{..a}", "..a is not understood"),
-        ("{.*}", ".* is not understood"),
-        ("{.a[*]}", "[*] is not understood"),
-        ("{.a[0:2]}", "[0:2] is not understood"),
-        ("{.a[0,1]}", "[0,1] is not understood"),
-        ("{.a['b','c']}", "['b','c'] is not understood"),
-        ("{.a}{.b}", "}{.b is not understood"),
-        ("{range .a[*]}", " .a[*] is not understood"),
-        ("{.a.}", ". is not understood"),
-        ("{.a[?(@.b>1)]}", "[?(@.b>1)] is not understood"),
-        ("{.a[?(@.b)]}", "[?(@.b)] is not understood"),
-        ("{.a b}", " b is not understood"),
-        ("{.a=b}", "=b is not understood"),
+        ("", "empty expression"),
+        ("{}", "empty expression"),
+        ("{.a", "unbalanced braces"),
+        (".a}", "unbalanced braces"),
+        ("{..a}", 'unsupported syntax at "..a"'),
+        ("{.*}", 'unsupported syntax at ".*"'),
+        ("{.a[*]}", 'unsupported syntax at "[*]"'),
+        ("{.a[0:2]}", 'unsupported syntax at "[0:2]"'),
+        ("{.a[0,1]}", 'unsupported syntax at "[0,1]"'),
+        ("{.a['b','c']}", "unsupported syntax at \"['b','c']\""),
+        ("{.a}{.b}", 'unsupported syntax at "}{.b"'),
+        ("{range .a[*]}", 'unsupported syntax at " .a[*]"'),
+        ("{.a.}", 'unsupported syntax at "."'),
+        ("{.a[?(@.b>1)]}", 'unsupported syntax at "[?(@.b>1)]"'),
+        ("{.a[?(@.b)]}", 'unsupported syntax at "[?(@.b)]"'),
+        ("{.a b}", 'unsupported syntax at " b"'),
+        ("{.a=b}", 'unsupported syntax at "=b"'),
     ],
 )
-def test_rejects_unsupported_json_path(path: str, why: str) -> None:
+def test_rejects_unsupported_json_path(path: str, message: str) -> None:
     with pytest.raises(ValueError) as caught:
         JsonPath.parse(path)
-    assert str(caught.value) == why
+    assert str(caught.value) == message
 
 
 @pytest.mark.parametrize(
     ("value", "text"), [("a", "a"), (True, "true"), (False, "false"), (3, "3"), (1.5, "1.5"), ([], None), ({}, None)]
 )
 def test_formats_only_scalars_as_strings(value: Any, text: str | None) -> None:
-    assert as_text(value) == text
+    assert format_scalar(value) == text

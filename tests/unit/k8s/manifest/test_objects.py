@@ -8,8 +8,8 @@ import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.objects import (
     ObjectKey,
+    get_object_key,
     join_api_version,
-    key_of,
     split_api_version,
 )
 
@@ -42,14 +42,16 @@ def test_splits_and_joins_api_version(text: str, parts: tuple[str, str]) -> None
 def test_object_key_is_built_from_manifest_and_round_trips(
     manifest: dict[str, Any], key: tuple[str, str, str, str], text: str
 ) -> None:
-    made = key_of(manifest)
-    assert (made, str(made), made.group_kind) == (ObjectKey(*key), text, key[:2])
-    assert ObjectKey.from_json(made.to_json()) == made
+    actual = get_object_key(manifest)
+    assert (actual, str(actual), actual.group_kind) == (ObjectKey(*key), text, key[:2])
+    assert ObjectKey.from_json(actual.to_json()) == actual
 
 
 def test_object_key_ignores_version_but_not_group() -> None:
     def key(api_version: str) -> ObjectKey:
-        return key_of({"apiVersion": api_version, "kind": "Ingress", "metadata": {"name": "a", "namespace": "w"}})
+        return get_object_key(
+            {"apiVersion": api_version, "kind": "Ingress", "metadata": {"name": "a", "namespace": "w"}}
+        )
 
     assert key("networking.k8s.io/v1beta1") == key("networking.k8s.io/v1")
     assert key("networking.k8s.io/v1") != key("extensions/v1")

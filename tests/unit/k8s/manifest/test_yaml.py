@@ -9,8 +9,8 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import DocumentError
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import (
     dump_yaml,
-    read_documents,
-    read_one,
+    parse_documents,
+    parse_single_document,
 )
 from tests.support import sampling
 
@@ -66,8 +66,8 @@ SCALARS: list[tuple[str, Any]] = [
 
 @pytest.mark.parametrize(("text", "value"), SCALARS)
 def test_scalars_parse_as_in_go(text: str, value: Any) -> None:
-    read = read_one(f"a: {text}", "x")["a"]
-    assert (read, type(read)) == (value, type(value))
+    parsed = parse_single_document(f"a: {text}", "x")["a"]
+    assert (parsed, type(parsed)) == (value, type(value))
 
 
 @pytest.mark.parametrize(
@@ -95,7 +95,7 @@ def test_scalars_parse_as_in_go(text: str, value: Any) -> None:
     ],
 )
 def test_keys_become_strings_as_in_go(text: str, key: str) -> None:
-    assert read_one(f"{text}: x", "x") == {key: "x"}
+    assert parse_single_document(f"{text}: x", "x") == {key: "x"}
 
 
 @pytest.mark.parametrize(
@@ -120,66 +120,66 @@ def test_keys_become_strings_as_in_go(text: str, key: str) -> None:
     ],
 )  # fmt: skip
 def test_parses_merge_keys_aliases_and_json(text: str, value: Any) -> None:
-    assert read_one(text, "x") == value
+    assert parse_single_document(text, "x") == value
 
 
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("a: 1\nb: {c: 1,\n c: 2}", "x:3: the key c stands twice in one mapping"),
-        ("a: 1\n'a': 2", "x:2: the key a stands twice in one mapping"),
-        ("y: 1\nyes: 2", "x:2: the key true stands twice in one mapping"),
-        ("1: a\n'1': b", "x:2: the key 1 stands twice in one mapping"),
-        ('{"a": 1,\n "a": 2}', "x:2: the key a stands twice in one mapping"),
-        ("null: a", "x:1: a key is null. Quote it if text is meant."),
-        ("? [a]\n: b", "x:1: a key is a mapping or a list. Quote text that starts with { or [."),
-        ("a: {{ b }}", "x:1: a key is a mapping or a list. Quote text that starts with { or [."),
-        ("1e50: a", "x:1: a key is a number too large to be kept. Quote it."),
-        ("9223372036854775808: a", "x:1: a key is a number too large to be kept. Quote it."),
-        ("a: {k: 3, <<: {k: 1}}", "x:1: the key k stands before a << that brings it too. Put the << first."),
-        ("a:\n  <<: {k: 3}\n  <<: {k: 1}", "x:3: the key << stands twice in one mapping"),
-        ("a: &x [{k: 1}]\nb: {<<: *x}", "x:2: << takes a mapping or a list of mappings"),
-        ("a: 1\n...\nb: 2", "x:3: not valid YAML: did not find expected <document start>"),
-        ("<<: 5", "x:1: << takes a mapping or a list of mappings"),
-        ("a: .inf", "x:1: .inf is no number in JSON. Quote it if text is meant."),
-        ("a: .NaN", "x:1: .NaN is no number in JSON. Quote it if text is meant."),
-        ("a:\n- !vault b", "x:2: this tag has no meaning here. Quote the value, or drop the tag."),
-        ("a: !!python/name:os.system x", "x:1: this tag has no meaning here. Quote the value, or drop the tag."),
-        ("a: !!set {x}", "x:1: this tag has no meaning here. Quote the value, or drop the tag."),
-        ("a: !!int x", "x:1: the value does not fit its tag !!int"),
-        ("a: !!int 1.0", "x:1: the value does not fit its tag !!int"),
-        ("a: !!float yes", "x:1: the value does not fit its tag !!float"),
-        ("a: !!bool 1", "x:1: the value does not fit its tag !!bool"),
-        ("a: !!timestamp today", "x:1: the value does not fit its tag !!timestamp"),
-        ("a: !!binary '!!!'", "x:1: !!binary is not the base64 form of a text"),
-        ("a: !!binary /w==", "x:1: !!binary is not the base64 form of a text"),
-        ("a: *b", "x:1: this alias has no anchor before it. Quote the value if it is none."),
-        ("a: &a [*a]", "x:1: this alias has no anchor before it. Quote the value if it is none."),
-        ("a:\n\tb: 2", "x:2: not valid YAML: found character that cannot start any token while scanning for the next "
-         "token, which starts in line 2. Indent with blanks, not with a tab."),
-        ("a: @x", "x:1: not valid YAML: found character that cannot start any token while scanning for the next token, "
-         "which starts in line 1. Quote text that starts with @."),
-        ("a: b: c", "x:1: not valid YAML: mapping values are not allowed in this context. Quote text that contains a "
+        ("a: 1\nb: {c: 1,\n c: 2}", 'x:3: duplicate key "c"'),
+        ("a: 1\n'a': 2", 'x:2: duplicate key "a"'),
+        ("y: 1\nyes: 2", 'x:2: duplicate key "true"'),
+        ("1: a\n'1': b", 'x:2: duplicate key "1"'),
+        ('{"a": 1,\n "a": 2}', 'x:2: duplicate key "a"'),
+        ("null: a", "x:1: a key must not be null. Quote the key."),
+        ("? [a]\n: b", "x:1: a key must not be a map or a list. Quote strings that start with { or [."),
+        ("a: {{ b }}", "x:1: a key must not be a map or a list. Quote strings that start with { or [."),
+        ("1e50: a", "x:1: numeric key is out of range. Quote the key."),
+        ("9223372036854775808: a", "x:1: numeric key is out of range. Quote the key."),
+        ("a: {k: 3, <<: {k: 1}}", 'x:1: duplicate key "k". Move the merge key (<<) above this key.'),
+        ("a:\n  <<: {k: 3}\n  <<: {k: 1}", 'x:3: duplicate key "<<"'),
+        ("a: &x [{k: 1}]\nb: {<<: *x}", "x:2: the value of a merge key (<<) must be a map or a list of maps"),
+        ("a: 1\n...\nb: 2", "x:3: invalid YAML: did not find expected <document start>"),
+        ("<<: 5", "x:1: the value of a merge key (<<) must be a map or a list of maps"),
+        ("a: .inf", "x:1: .inf is not a valid JSON number. Quote the value."),
+        ("a: .NaN", "x:1: .NaN is not a valid JSON number. Quote the value."),
+        ("a:\n- !vault b", "x:2: unsupported YAML tag. Quote the value, or remove the tag."),
+        ("a: !!python/name:os.system x", "x:1: unsupported YAML tag. Quote the value, or remove the tag."),
+        ("a: !!set {x}", "x:1: unsupported YAML tag. Quote the value, or remove the tag."),
+        ("a: !!int x", "x:1: the value is not a valid !!int"),
+        ("a: !!int 1.0", "x:1: the value is not a valid !!int"),
+        ("a: !!float yes", "x:1: the value is not a valid !!float"),
+        ("a: !!bool 1", "x:1: the value is not a valid !!bool"),
+        ("a: !!timestamp today", "x:1: the value is not a valid !!timestamp"),
+        ("a: !!binary '!!!'", "x:1: the !!binary value is not base64-encoded UTF-8"),
+        ("a: !!binary /w==", "x:1: the !!binary value is not base64-encoded UTF-8"),
+        ("a: *b", "x:1: alias refers to an unknown anchor. Quote strings that start with *."),
+        ("a: &a [*a]", "x:1: alias refers to an unknown anchor. Quote strings that start with *."),
+        ("a:\n\tb: 2", "x:2: invalid YAML: found character that cannot start any token while scanning for the next "
+         "token at line 2. Indent with spaces instead of tabs."),
+        ("a: @x", "x:1: invalid YAML: found character that cannot start any token while scanning for the next token "
+         "at line 1. Quote strings that start with @."),
+        ("a: b: c", "x:1: invalid YAML: mapping values are not allowed in this context. Quote strings that contain a "
          "colon, or check the indentation."),
-        ("a: 1\nb: \x00", "x:2: a control character is not allowed in YAML"),
-        ("é: 1\nb: \x07", "x:2: a control character is not allowed in YAML"),
-        (b"a: 1\nb: \xff", "x:2: not UTF-8 text"),
-        ("a: \ud800", "x: not UTF-8 text"),
+        ("a: 1\nb: \x00", "x:2: invalid YAML: control characters are not allowed"),
+        ("é: 1\nb: \x07", "x:2: invalid YAML: control characters are not allowed"),
+        (b"a: 1\nb: \xff", "x:2: invalid UTF-8"),
+        ("a: \ud800", "x: invalid UTF-8"),
         ('{"a": 1E400}', "x: the number 1E400 is too large"),
-        ('{"a": NaN}', "x: NaN is no number in JSON"),
-        ('{"a": "\\ud800"}', "x: a \\u escape is half a character (a lone surrogate)"),
-        ("# nothing", "x: nothing in it"),
-        ("a: 1\n---\nb: 1", "x:3: a second document starts here, only one is expected. Remove the ---."),
+        ('{"a": NaN}', "x: NaN is not a valid JSON number"),
+        ('{"a": "\\ud800"}', "x: invalid \\u escape: unpaired surrogate"),
+        ("# nothing", "x: expected one document, got none"),
+        ("a: 1\n---\nb: 1", "x:3: expected one document, but a second one starts here. Remove the --- separator."),
     ],
 )  # fmt: skip
 def test_yaml_error_names_line_and_problem(text: str | bytes, message: str) -> None:
     with pytest.raises(DocumentError) as caught:
-        read_one(text, "x")
+        parse_single_document(text, "x")
     assert str(caught.value) == message
 
 
 @pytest.mark.parametrize(
-    ("text", "value", "repeated"),
+    ("text", "value", "duplicates"),
     [
         ("a: 1\nb: 2", {"a": 1, "b": 2}, ()),
         ("a: 1\na: 2\na: 3", {"a": 3}, ("a",)),
@@ -195,14 +195,14 @@ def test_yaml_error_names_line_and_problem(text: str | bytes, message: str) -> N
         ("- a: 1\n  a: 2", [{"a": 2}], ("[0].a",)),
     ],
 )  # fmt: skip
-def test_last_duplicate_key_wins_when_enabled(text: str, value: Any, repeated: tuple[str, ...]) -> None:
-    (document,) = read_documents(text, "x", last_key_wins=True)
-    assert (document.value, document.repeated) == (value, repeated)
+def test_last_duplicate_key_wins_when_enabled(text: str, value: Any, duplicates: tuple[str, ...]) -> None:
+    (document,) = parse_documents(text, "x", last_key_wins=True)
+    assert (document.value, document.duplicate_keys) == (value, duplicates)
 
 
 def test_duplicate_keys_are_tracked_per_document() -> None:
-    documents = read_documents("a: 1\na: 2\n---\nb: 1\n---\nc: 1\nc: 2", "x", last_key_wins=True)
-    assert [document.repeated for document in documents] == [("a",), (), ("c",)]
+    documents = parse_documents("a: 1\na: 2\n---\nb: 1\n---\nc: 1\nc: 2", "x", last_key_wins=True)
+    assert [document.duplicate_keys for document in documents] == [("a",), (), ("c",)]
 
 
 DUPLICATE_KEYS = """\
@@ -223,23 +223,23 @@ data:
 @pytest.mark.case("B05")
 def test_duplicate_key_error_names_file_and_line() -> None:
     with pytest.raises(DocumentError) as caught:
-        read_documents(f"a: 1\n---\n{DUPLICATE_KEYS}", "web/app.yaml")
-    assert str(caught.value) == "web/app.yaml:10: the key x stands twice in one mapping"
+        parse_documents(f"a: 1\n---\n{DUPLICATE_KEYS}", "web/app.yaml")
+    assert str(caught.value) == 'web/app.yaml:10: duplicate key "x"'
 
 
 @pytest.mark.case("B05")
 def test_duplicate_key_in_helm_manifest_uses_last_value() -> None:
-    (document,) = read_documents(DUPLICATE_KEYS, "x", last_key_wins=True)
+    (document,) = parse_documents(DUPLICATE_KEYS, "x", last_key_wins=True)
     assert (document.value["metadata"]["labels"], document.value["data"]) == ({"x": "one"}, {"k": "b"})
-    assert document.repeated == ("metadata.labels.x", "data.k")
+    assert document.duplicate_keys == ("metadata.labels.x", "data.k")
 
 
 @pytest.mark.parametrize(
-    ("written", "mode"), [("0644", 420), ("0o644", 420), ("0800", 800), ('"0644"', "0644"), ("'0o644'", "0o644")]
+    ("scalar", "mode"), [("0644", 420), ("0o644", 420), ("0800", 800), ('"0644"', "0644"), ("'0o644'", "0o644")]
 )
 @pytest.mark.case("B14")
-def test_file_modes_parse_as_in_kubectl(written: str, mode: int | str) -> None:
-    assert read_one(f"defaultMode: {written}", "x") == {"defaultMode": mode}
+def test_file_modes_parse_as_in_kubectl(scalar: str, mode: int | str) -> None:
+    assert parse_single_document(f"defaultMode: {scalar}", "x") == {"defaultMode": mode}
 
 
 @pytest.mark.case("B16")
@@ -248,7 +248,7 @@ def test_separator_inside_string_does_not_end_document() -> None:
         "kind: ConfigMap\ndata:\n  pem: |\n    ---\n    -----BEGIN X-----\n    # ---\n    -----END X-----\n"
         '--- # second\nkind: ConfigMap\ndata: {a: "a --- b"}\n...\n---  \nkind: ConfigMap\ndata: {c: third}\n'
     )
-    documents = read_documents(stream, "x")
+    documents = parse_documents(stream, "x")
     assert [(document.index, document.value["data"]) for document in documents] == [
         (1, {"pem": "---\n-----BEGIN X-----\n# ---\n-----END X-----\n"}),
         (2, {"a": "a --- b"}),
@@ -268,11 +268,11 @@ def test_separator_inside_string_does_not_end_document() -> None:
 )
 @pytest.mark.case("B17")
 def test_only_empty_documents_are_skipped(content: str, values: list[Any]) -> None:
-    assert [(document.index, document.value) for document in read_documents(content.encode(), "x")] == values
+    assert [(document.index, document.value) for document in parse_documents(content.encode(), "x")] == values
 
 
 @pytest.mark.parametrize(
-    ("written", "value"),
+    ("scalar", "value"),
     [
         ("defaultMode: 0755", {"defaultMode": 493}),
         ("value: 1e+06", {"value": 1000000}),
@@ -281,53 +281,53 @@ def test_only_empty_documents_are_skipped(content: str, values: list[Any]) -> No
     ],
 )
 @pytest.mark.case("trap-10")
-def test_parses_unusual_scalars_from_real_charts(written: str, value: Any) -> None:
-    (read,) = [document.value for document in read_documents(written, "x")]
-    assert (read, type(next(iter(read.values())))) == (value, type(next(iter(value.values()))))
+def test_parses_unusual_scalars_from_real_charts(scalar: str, value: Any) -> None:
+    (parsed,) = [document.value for document in parse_documents(scalar, "x")]
+    assert (parsed, type(next(iter(parsed.values())))) == (value, type(next(iter(value.values()))))
 
 
 def test_rejects_deeply_nested_yaml() -> None:
     with pytest.raises(DocumentError, match="nest"):
-        read_one("[" * 5000 + "]" * 5000, "x")
+        parse_single_document("[" * 5000 + "]" * 5000, "x")
     with pytest.raises(DocumentError, match="nest"):
-        read_one("".join(" " * depth + "a:\n" for depth in range(2000)), "x")
+        parse_single_document("".join(" " * depth + "a:\n" for depth in range(2000)), "x")
 
 
 def test_rejects_alias_bomb() -> None:
     levels = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
     levels += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 12)]
     with pytest.raises(DocumentError, match="expand to too many values"):
-        read_one("\n".join(levels), "x")
+        parse_single_document("\n".join(levels), "x")
 
 
 def test_alias_limit_applies_across_documents() -> None:
     document = f"a: &a [{', '.join('x' * 10)}]\nb: [{', '.join(['*a'] * 10)}]\n"
-    assert len(read_documents("---\n".join([document] * 30), "x", largest_copy=4000)) == 30
+    assert len(parse_documents("---\n".join([document] * 30), "x", max_alias_expansion=4000)) == 30
     with pytest.raises(DocumentError, match="expand to too many values"):
-        read_documents("---\n".join([document] * 50), "x", largest_copy=4000)
+        parse_documents("---\n".join([document] * 50), "x", max_alias_expansion=4000)
 
 
 @pytest.mark.parametrize("anchor", ["'TEXT'", "{TEXT: 1}"])
 def test_long_strings_count_more_toward_alias_limit(anchor: str) -> None:
     text = f"a: &a {anchor.replace('TEXT', 'x' * 1000)}\nb: [{', '.join(['*a'] * 10_000)}]"
     with pytest.raises(DocumentError, match="expand to too many values"):
-        read_one(text, "x")
+        parse_single_document(text, "x")
 
 
 def test_single_document_parser_stops_at_second_document() -> None:
-    with pytest.raises(DocumentError, match="a second document starts here"):
-        read_one("a: 1\n---\nb: 1\n---\n{ not YAML", "x")
+    with pytest.raises(DocumentError, match="expected one document"):
+        parse_single_document("a: 1\n---\nb: 1\n---\n{ not YAML", "x")
 
 
 def test_duplicate_key_error_truncates_long_key() -> None:
     key = "k" * 100
     with pytest.raises(DocumentError) as caught:
-        read_one(f"{key}: 1\n{key}: 2", "x")
-    assert str(caught.value) == f"x:2: the key {'k' * 60}… stands twice in one mapping"
+        parse_single_document(f"{key}: 1\n{key}: 2", "x")
+    assert str(caught.value) == f'x:2: duplicate key "{key[:60]}…"'
 
 
 def test_aliases_are_independent_copies() -> None:
-    value = read_one("a: &x {k: [1]}\nb: *x\nc: {<<: *x}", "x")
+    value = parse_single_document("a: &x {k: [1]}\nb: *x\nc: {<<: *x}", "x")
     value["b"]["k"].append(2)
     assert value == {"a": {"k": [1]}, "b": {"k": [1, 2]}, "c": {"k": [1]}}
 
@@ -350,13 +350,13 @@ def test_aliases_are_independent_copies() -> None:
     ],
 )  # fmt: skip
 def test_documents_have_index_and_start_line(text: str, expected: list[tuple[int, int, Any]]) -> None:
-    documents = read_documents(text.encode(), "x")
+    documents = parse_documents(text.encode(), "x")
     assert [(document.index, document.line, document.value) for document in documents] == expected
 
 
 def test_anchors_are_scoped_to_their_document() -> None:
-    with pytest.raises(DocumentError, match="x:3: this alias has no anchor"):
-        read_documents("a: &x 1\n---\nb: *x", "x")
+    with pytest.raises(DocumentError, match=r"x:3: .*unknown anchor"):
+        parse_documents("a: &x 1\n---\nb: *x", "x")
 
 
 @pytest.mark.parametrize(
@@ -403,7 +403,7 @@ def test_random_values_round_trip_through_yaml() -> None:
         "\x85",
     ]
     pieces += ["é", "\ufeff", "😀", "|", ">", "%", "@", "=", "<<", "~", "1", "\x00", "*a", "&b", "!c", "22:22", "."]
-    rng = sampling.generator("dumped values")
+    rng = sampling.create_rng("dumped values")
 
     def value(depth: int = 0) -> Any:
         match rng.randint(0, 9 if depth < 3 else 5):
@@ -417,5 +417,5 @@ def test_random_values_round_trip_through_yaml() -> None:
                 return "".join(rng.choice(pieces) for _ in range(rng.randint(0, 5)))
 
     for _ in range(sampling.count(sample=600, full=3000)):
-        whole = {"a": value()}
-        assert read_one(dump_yaml(whole), "x") == whole
+        document = {"a": value()}
+        assert parse_single_document(dump_yaml(document), "x") == document

@@ -6,18 +6,18 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.text import dotted
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.text import format_field_path
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact.detect import (
-    SuspectedSecrets,
-    without_places,
+    SecretDetector,
+    without_paths,
 )
 
 DATA = {"one": "swordfish", "file": "seed tunafish-7 end", "username": "operator"}
-LOGIN = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web-login"}, "stringData": DATA}
+SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web-login"}, "stringData": DATA}
 
 
 @pytest.mark.parametrize(
-    ("values", "places"),
+    ("values", "paths"),
     [
         ({"a": "swordfish", "b": "c3dvcmRmaXNo", "c": "tunafish-7", "user": "operator"}, ["a", "b", "c"]),
         (
@@ -31,9 +31,9 @@ LOGIN = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "web-login"}
         ({"existingSecret": "x", "secretName": "x", "key": "x", "password": "", "mountToken": True}, []),
     ],
 )
-def test_finds_likely_secrets_in_release_values(values: dict[str, Any], places: list[str]) -> None:
-    assert [dotted(place) for place in SuspectedSecrets([LOGIN]).in_values(values)] == places
+def test_finds_likely_secrets_in_release_values(values: dict[str, Any], paths: list[str]) -> None:
+    assert [format_field_path(path) for path in SecretDetector([SECRET]).find_in_values(values)] == paths
 
 
 def test_removes_only_given_paths_from_values() -> None:
-    assert without_places({"a": [1, 2, {"b": 3, "c": None}]}, [("a", 0), ("a", 2, "b")]) == {"a": [2, {"c": None}]}
+    assert without_paths({"a": [1, 2, {"b": 3, "c": None}]}, [("a", 0), ("a", 2, "b")]) == {"a": [2, {"c": None}]}

@@ -11,10 +11,14 @@ from urllib.parse import quote
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact import matcher as known_secrets
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact.matcher import KnownSecrets, Secret
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact import matcher as matcher_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.redact.matcher import (
+    SecretMatcher,
+    SecretValue,
+    is_secret_name,
+)
 from tests.support import sampling
-from tests.support.counted_calls import calls_of
+from tests.support.counted_calls import count_calls
 
 PEM = """-----BEGIN PRIVATE KEY-----
 MIIEvQIBADANBgkqhkiG9w0BAQEFAASC
@@ -23,12 +27,12 @@ KcwggSjAgEAAoIBAQC7VJTUt9Us8cKj
 """
 
 
-def known(*values: str | bytes | Secret, names: tuple[str, ...] = ()) -> KnownSecrets:
-    secrets = []
+def build_matcher(*values: str | bytes | SecretValue, names: tuple[str, ...] = ()) -> SecretMatcher:
+    entries = []
     for value in values:
         content = value.encode() if isinstance(value, str) else value
-        secrets.append(content if isinstance(content, Secret) else Secret(content))
-    return KnownSecrets(secrets, names, lambda content: f"<{content[:3].decode('ascii', 'replace')}>")
+        entries.append(content if isinstance(content, SecretValue) else SecretValue(content))
+    return SecretMatcher(entries, names, lambda content: f"<{content[:3].decode('ascii', 'replace')}>")
 
 
 def encoded(value: str) -> str:
@@ -36,7 +40,29 @@ def encoded(value: str) -> str:
 
 
 @pytest.mark.parametrize(
-    ("value", "found"),
+    "name",
+    ["rootPassword", "DB_PASS", "passphrase", "pwd", "tokens", "clientSecret", "credentials", "salt", "SENTRY_DSN",
+     "webhook_url", "api-key", "licenseKey", "token.value"],
+)  # fmt: skip
+def test_credential_name_is_secret_in_both_modes(name: str) -> None:
+    assert is_secret_name(name)
+    assert is_secret_name(name, strict=True)
+
+
+@pytest.mark.parametrize("name", ["secretName", "key", "Authorization", "Set-Cookie", "private", "tlsCert", "webhook"])
+def test_ambiguous_name_is_secret_unless_strict(name: str) -> None:
+    assert is_secret_name(name)
+    assert not is_secret_name(name, strict=True)
+
+
+@pytest.mark.parametrize("name", ["", "image", "replicas", "username"])
+def test_ordinary_name_is_not_secret(name: str) -> None:
+    assert not is_secret_name(name)
+    assert not is_secret_name(name, strict=True)
+
+
+@pytest.mark.parametrize(
+    ("value", "is_redacted"),
     [
         ("abcd", True),
         ("abc", False),
@@ -56,14 +82,14 @@ def encoded(value: str) -> str:
         ("hunter2\n", True),
     ],
 )
-def test_redacts_only_values_distinctive_enough_to_be_secret(value: str, found: bool) -> None:
-    secrets = known(value, names=("public-name",))
+def test_redacts_only_values_distinctive_enough_to_be_secret(value: str, is_redacted: bool) -> None:
+    matcher = build_matcher(value, names=("public-name",))
     text = f"x {value.strip()} y"
-    assert (secrets.replaced(text) != text) is found
+    assert (matcher.redact(text) != text) is is_redacted
 
 
 @pytest.mark.parametrize(
-    ("key", "found"),
+    ("key", "is_redacted"),
     [
         ("password", True),
         ("username", False),
@@ -74,18 +100,18 @@ def test_redacts_only_values_distinctive_enough_to_be_secret(value: str, found: 
         ("", True),
     ],
 )
-def test_values_of_user_and_host_keys_are_not_redacted(key: str, found: bool) -> None:
-    secrets = KnownSecrets([Secret.of(b"postgres", key)], (), lambda _: "***")
-    assert (secrets.replaced("image postgres:16") == "image ***:16") is found
+def test_values_of_user_and_host_keys_are_not_redacted(key: str, is_redacted: bool) -> None:
+    matcher = SecretMatcher([SecretValue.from_entry(b"postgres", key)], (), lambda _: "***")
+    assert (matcher.redact("image postgres:16") == "image ***:16") is is_redacted
 
 
 def test_value_is_redacted_if_any_of_its_keys_is_secret() -> None:
-    both = [Secret.of(b"admin", "username"), Secret.of(b"admin", "password")]
-    assert KnownSecrets(both, (), lambda _: "***").replaced("admin") == "***"
+    both = [SecretValue.from_entry(b"admin", "username"), SecretValue.from_entry(b"admin", "password")]
+    assert SecretMatcher(both, (), lambda _: "***").redact("admin") == "***"
 
 
 @pytest.mark.parametrize(
-    ("value", "text", "replaced"),
+    ("value", "text", "expected"),
     [
         # Short values match only as whole words.
         ("admin", "user=admin;", "user=<adm>;"),
@@ -118,51 +144,52 @@ def test_value_is_redacted_if_any_of_its_keys_is_secret() -> None:
         ("[smtp]\nuser = bot\npassword = hunter2\nlevel = debug\n", "bot hunter2 debug", "bot <hun> debug"),
         ("API_KEY='abc-def'\nMODE=debug\n", "abc-def debug", "<abc> debug"),
         ("postgres://app:hunter2@db/x", "hunter2", "<hun>"),
+        ("authorization:\n  credentials: abcde\n", "abcde", "<abc>"),
         # A short value does not match inside a longer word.
         ("hunter2", "hunter22", "hunter22"),
     ],
 )  # fmt: skip
-def test_redacts_encodings_and_parts_of_secret(value: str, text: str, replaced: str) -> None:
-    assert known(value).replaced(text) == replaced
+def test_redacts_encodings_and_parts_of_secret(value: str, text: str, expected: str) -> None:
+    assert build_matcher(value).redact(text) == expected
 
 
-@pytest.mark.parametrize("before", ["", "u", "us", "use"])
-def test_redacts_secret_inside_longer_base64_string(before: str) -> None:
-    text = known("correct-horse-battery").replaced(encoded(f"{before}:correct-horse-battery:after"))
-    left = text.replace("<cor>", "")
+@pytest.mark.parametrize("prefix", ["", "u", "us", "use"])
+def test_redacts_secret_inside_longer_base64_string(prefix: str) -> None:
+    text = build_matcher("correct-horse-battery").redact(encoded(f"{prefix}:correct-horse-battery:after"))
+    remaining = text.replace("<cor>", "")
     assert "<cor>" in text
-    assert len(left) <= len(encoded(f"{before}::after")) + 4
+    assert len(remaining) <= len(encoded(f"{prefix}::after")) + 4
 
 
 def test_redacts_binary_secret_as_base64() -> None:
     value = bytes(range(128, 200))
-    assert known(value).replaced(f"x {base64.b64encode(value).decode()} y") == "x <\ufffd\ufffd\ufffd> y"
+    assert build_matcher(value).redact(f"x {base64.b64encode(value).decode()} y") == "x <\ufffd\ufffd\ufffd> y"
 
 
 def test_redacts_overlapping_secrets_completely() -> None:
-    secrets = known("abcdefghijklmnop", "lmnopqrstuvwxyz", "abcdefghijkl")
-    assert secrets.replaced("abcdefghijklmnopqrstuvwxyz") == "<abc><lmn>"
-    assert secrets.replaced("abcdefghijklmnop abcdefghijklx") == "<abc> <abc>x"
+    matcher = build_matcher("abcdefghijklmnop", "lmnopqrstuvwxyz", "abcdefghijkl")
+    assert matcher.redact("abcdefghijklmnopqrstuvwxyz") == "<abc><lmn>"
+    assert matcher.redact("abcdefghijklmnop abcdefghijklx") == "<abc> <abc>x"
 
 
 def test_short_secrets_are_not_redacted_in_map_keys() -> None:
-    secrets = known("password", "long-enough-to-be-one")
-    assert secrets.replaced_key("password") == "password"
-    assert secrets.replaced_key("x-long-enough-to-be-one") == "x-<lon>"
+    matcher = build_matcher("password", "long-enough-to-be-one")
+    assert matcher.redact_key("password") == "password"
+    assert matcher.redact_key("x-long-enough-to-be-one") == "x-<lon>"
 
 
 @pytest.mark.parametrize(
-    ("number", "replaced"), [(7391846205, "<739>"), (7391846206, 7391846206), (5432, 5432), (1.5, 1.5)]
+    ("number", "expected"), [(7391846205, "<739>"), (7391846206, 7391846206), (5432, 5432), (1.5, 1.5)]
 )
-def test_redacts_number_that_equals_a_secret(number: float, replaced: float | str) -> None:
-    assert known("7391846205", "5432").replaced_number(number) == replaced
+def test_redacts_number_that_equals_a_secret(number: float, expected: float | str) -> None:
+    assert build_matcher("7391846205", "5432").redact_number(number) == expected
 
 
 LONG_SECRET = "correct-horse-battery-staple"
 
 
 @pytest.mark.parametrize(
-    ("text", "masked"),
+    ("text", "expected"),
     [
         ('Invalid value: "abc"', 'Invalid value: "<abc>"'),
         ("parsing 'abc' abc", "parsing '<abc>' abc"),
@@ -190,21 +217,23 @@ LONG_SECRET = "correct-horse-battery-staple"
         ('secrets "login" not found', 'secrets "login" not found'),
     ],
 )  # fmt: skip
-def test_redacts_quoted_and_truncated_secrets_in_messages(text: str, masked: str) -> None:
-    secrets = known("abc", "true", LONG_SECRET, "48213", "-7.5", Secret(b"login"), Secret(b"ok"), names=("login", "ok"))
-    assert secrets.replaced_in_message(text) == masked
+def test_redacts_quoted_and_truncated_secrets_in_messages(text: str, expected: str) -> None:
+    matcher = build_matcher(
+        "abc", "true", LONG_SECRET, "48213", "-7.5", SecretValue(b"login"), SecretValue(b"ok"), names=("login", "ok")
+    )
+    assert matcher.redact_message(text) == expected
 
 
 def test_redacts_random_secrets_in_random_text() -> None:
     """The secrets and the surrounding text use the same alphabet."""
-    rng = sampling.generator("secrets in text")
+    rng = sampling.create_rng("secrets in text")
     alphabet = string.ascii_letters + string.digits + "-_.:/+=&%\\\"'\n é<"
     for _ in range(sampling.count(sample=30, full=300)):
         values = ["".join(rng.choices(alphabet, k=rng.randint(12, 60))) for _ in range(10)]
-        secrets = known(*values)
+        matcher = build_matcher(*values)
         text = "".join("".join(rng.choices(alphabet, k=rng.randint(0, 9))) + rng.choice(values) for _ in range(20))
-        shown = secrets.replaced(text)
-        assert not [value for value in values if value in shown]
+        redacted = matcher.redact(text)
+        assert not [value for value in values if value in redacted]
 
 
 @pytest.mark.parametrize(
@@ -217,26 +246,28 @@ def test_redacts_random_secrets_in_random_text() -> None:
     ],
 )
 def test_redaction_work_does_not_grow_with_shared_prefixes(values: list[str], text: str) -> None:
-    few, many = known(*values[:5]), known(*values)
+    few, many = build_matcher(*values[:5]), build_matcher(*values)
     # The first search builds the index.
-    assert few.replaced(text) == many.replaced(text) == text
-    assert calls_of(lambda: many.replaced(text)) < 1.5 * calls_of(lambda: few.replaced(text)) + 50
+    assert few.redact(text) == many.redact(text) == text
+    assert count_calls(lambda: many.redact(text)) < 1.5 * count_calls(lambda: few.redact(text)) + 50
 
 
 def test_secret_with_many_parts_is_redacted_whole_and_by_first_parts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(known_secrets, "_MOST_PARTS", 200)
+    monkeypatch.setattr(matcher_module, "_MAX_PARTS", 200)
     lines = [f"line {number} of a long table" for number in range(1000)]
     texts = [f"text {number} of a long list" for number in range(1000)]
-    made: set[bytes] = set()
+    requested: set[bytes] = set()
 
     def placeholder(content: bytes) -> str:
-        made.add(content)
+        requested.add(content)
         return "***"
 
-    secrets = KnownSecrets([Secret("\n".join(lines).encode()), Secret(json.dumps(texts).encode())], (), placeholder)
-    assert len(made) < 500
-    assert secrets.replaced("\n".join(lines)) == "***"
-    assert secrets.replaced(lines[0]) == secrets.replaced(lines[199]) == secrets.replaced(texts[199]) == "***"
+    matcher = SecretMatcher(
+        [SecretValue("\n".join(lines).encode()), SecretValue(json.dumps(texts).encode())], (), placeholder
+    )
+    assert len(requested) < 500
+    assert matcher.redact("\n".join(lines)) == "***"
+    assert matcher.redact(lines[0]) == matcher.redact(lines[199]) == matcher.redact(texts[199]) == "***"
 
 
 @pytest.mark.long
@@ -245,6 +276,6 @@ def test_redacts_many_secrets_in_long_text_quickly() -> None:
     values = [f"{rng.getrandbits(64):016x}" for _ in range(2000)]
     text = " ".join(f"{rng.getrandbits(40):x}" for _ in range(100_000))
     start = time.process_time()
-    assert known(*values).replaced(f"{text} {values[7]}") == f"{text} <{values[7][:3]}>"
+    assert build_matcher(*values).redact(f"{text} {values[7]}") == f"{text} <{values[7][:3]}>"
     # This takes about 0.3 s of CPU time. A single regular expression for all encodings would take minutes.
     assert time.process_time() - start < 10

@@ -7,14 +7,17 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import dump_yaml, read_one
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.diff_yaml import display
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import (
+    dump_yaml,
+    parse_single_document,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.diff_yaml import format_display_yaml
 from tests.support import sampling
 
 BASE64 = base64.b64encode(bytes(range(200))).decode()
 
 
-LOOKS_LIKE_SOMETHING_ELSE = [
+AMBIGUOUS_STRINGS = [
     *(
         "yes",
         "No",
@@ -52,15 +55,15 @@ LOOKS_LIKE_SOMETHING_ELSE = [
         ["x", {"a": "b\nc\n"}, "d\ne"],
         {"a": "x\ny\n", "b": "x\ny", "c": "x\n\n", "d": "\n", "e": "\nx\n", "f": "  x\n y\n", "g": "x\n\ny\n"},
         {"a": ["x\n", ["y\nz"]]},
-        *({"k": text, text: "v"} for text in LOOKS_LIKE_SOMETHING_ELSE),
+        *({"k": text, text: "v"} for text in AMBIGUOUS_STRINGS),
     ],
 )
 def test_ordinary_values_are_displayed_as_yaml(value: Any) -> None:
-    assert display(value) == dump_yaml(value, sort_keys=True)
+    assert format_display_yaml(value) == dump_yaml(value, sort_keys=True)
 
 
 @pytest.mark.parametrize(
-    ("text", "shown"),
+    ("text", "output"),
     [
         ("x\r\ny\r\n", "a: |\n  x␍\n  y␍\n"),
         ("x\ty\n\tz\n", "a: |\n  x␉y\n  ␉z\n"),
@@ -87,46 +90,46 @@ def test_ordinary_values_are_displayed_as_yaml(value: Any) -> None:
         ("\u202e\u200b", 'a: "\\u202e\\u200b"\n'),
     ],
 )
-def test_invisible_characters_are_made_visible(text: str, shown: str) -> None:
-    assert display({"a": text}) == shown
+def test_invisible_characters_are_made_visible(text: str, output: str) -> None:
+    assert format_display_yaml({"a": text}) == output
 
 
 @pytest.mark.parametrize("text", ["x\ny", "x\x1by", "x\u202ey", "x\ufe0fy"])
 def test_keys_are_displayed_on_one_printable_line(text: str) -> None:
-    (line, rest) = display({text: 1}).split("\n")
+    (line, rest) = format_display_yaml({text: 1}).split("\n")
     assert (line.isprintable(), rest) == (True, "")
 
 
 @pytest.mark.case("B20")
 def test_long_base64_is_shortened_for_display() -> None:
-    shown = display({"caBundle": BASE64, "b": f"ca: {BASE64}\nx: y\n"})
-    noise = f"{BASE64[:20]}… ({len(BASE64)} characters of base64, "
-    assert BASE64[:30] not in shown
-    assert f"caBundle: {noise}" in shown
-    assert f"  ca: {noise}" in shown
+    output = format_display_yaml({"caBundle": BASE64, "b": f"ca: {BASE64}\nx: y\n"})
+    summary = f"{BASE64[:20]}… ({len(BASE64)} characters of base64, "
+    assert BASE64[:30] not in output
+    assert f"caBundle: {summary}" in output
+    assert f"  ca: {summary}" in output
     other = BASE64[:-4] + "AAAA"
-    assert display({"caBundle": other}) != display({"caBundle": BASE64})
+    assert format_display_yaml({"caBundle": other}) != format_display_yaml({"caBundle": BASE64})
 
 
 @pytest.mark.parametrize("text", ["a" * 300, "/srv/data" * 20, "9" * 150, "0123456789abcdef" * 8, BASE64[:100]])
 def test_long_words_that_are_not_base64_are_not_shortened(text: str) -> None:
-    assert text in display({"a": text})
+    assert text in format_display_yaml({"a": text})
 
 
 def test_different_random_strings_display_differently_and_printably() -> None:
     """Uses characters that are easy to confuse."""
-    rng = sampling.generator("confusable strings")
+    rng = sampling.create_rng("confusable strings")
     alphabet = "ab \t\r\n·␍␉␛\x1b\u200b\u202e\u00a0:#-"
     seen: dict[str, str] = {}
     for _ in range(sampling.count(sample=4000, full=20_000)):
         text = "".join(rng.choices(alphabet, k=rng.randint(0, 6)))
-        shown = display({"a": text})
-        assert all(line.isprintable() for line in shown.split("\n"))
-        assert seen.setdefault(shown, text) == text
+        output = format_display_yaml({"a": text})
+        assert all(line.isprintable() for line in output.split("\n"))
+        assert seen.setdefault(output, text) == text
 
 
 def test_displayed_random_values_parse_back_unchanged() -> None:
-    rng = sampling.generator("displayed values")
+    rng = sampling.create_rng("displayed values")
 
     def value(depth: int) -> Any:
         match rng.randint(0, 5 if depth < 4 else 3):
@@ -142,5 +145,5 @@ def test_displayed_random_values_parse_back_unchanged() -> None:
                 return [value(depth + 1) for _ in range(3)]
 
     for _ in range(sampling.count(sample=100, full=500)):
-        made = {"root": value(0)}
-        assert read_one(display(made), "x.yaml") == made
+        document = {"root": value(0)}
+        assert parse_single_document(format_display_yaml(document), "x.yaml") == document

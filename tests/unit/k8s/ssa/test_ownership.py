@@ -8,13 +8,16 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import AppliedFacts
+from ansible_collections.rendimiento.addons.plugins.module_utils.addon.inventory import AppliedState
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.drift.fingerprints import (
-    body_hash,
-    facts_of,
-    ownership_hash,
+    build_applied_state,
+    hash_desired_object,
+    hash_ownership,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import fingerprint, own_entry
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.ownership import (
+    compute_fingerprint,
+    find_own_apply_entry,
+)
 
 KEY = b"key"
 OURS = {
@@ -55,7 +58,7 @@ Change = Callable[[dict[str, Any]], Any]
 
 
 @pytest.mark.parametrize(
-    ("entries", "found"),
+    ("entries", "expected"),
     [
         (None, None),
         ([], None),
@@ -64,64 +67,70 @@ Change = Callable[[dict[str, Any]], Any]
         ([{"manager": "other", "operation": "Apply"}, OURS], OURS),
     ],
 )
-def test_finds_own_apply_entry_in_managed_fields(entries: Any, found: Any) -> None:
-    assert own_entry({"managedFields": entries}) == found
+def test_finds_own_apply_entry_in_managed_fields(entries: Any, expected: Any) -> None:
+    assert find_own_apply_entry({"managedFields": entries}) == expected
 
 
 # Name, change, whether the ownership hash changes, whether the fingerprint changes.
 CHANGES: list[tuple[str, Change, bool, bool]] = [
-    ("nothing", lambda o: None, False, False),
-    ("status", lambda o: o.update(status={"x": 2}), False, False),
-    ("resourceVersion", lambda o: o["metadata"].update(resourceVersion="8"), False, False),
-    ("generation", lambda o: o["metadata"].update(generation=3), False, False),
-    ("a status entry", lambda o: o["metadata"]["managedFields"].pop(), False, False),
-    ("our time", lambda o: o["metadata"]["managedFields"][1].update(time="later"), True, False),
-    ("their time", lambda o: o["metadata"]["managedFields"][0].update(time="later"), False, False),
-    ("their entry", lambda o: o["metadata"]["managedFields"].pop(0), False, True),
-    ("our entry gone", lambda o: o["metadata"]["managedFields"].pop(1), True, True),
-    ("our fields", lambda o: o["metadata"]["managedFields"][1]["fieldsV1"].update({"f:x": {}}), True, True),
-    ("our apiVersion", lambda o: o["metadata"]["managedFields"][1].update(apiVersion="v2"), True, True),
-    ("owned label", lambda o: o["metadata"]["labels"].update(mine="z"), True, True),
-    ("owned label gone", lambda o: o["metadata"]["labels"].pop("mine"), True, True),
-    ("owned annotation", lambda o: o["metadata"]["annotations"].update(note="z"), True, True),
-    ("foreign label", lambda o: o["metadata"]["labels"].update(theirs="z"), False, True),
-    ("all labels gone", lambda o: o["metadata"].pop("labels"), True, True),
-    ("finalizer", lambda o: o["metadata"].update(finalizers=[]), True, True),
-    ("owner", lambda o: o["metadata"].update(ownerReferences=[{"uid": "o"}]), True, True),
-    ("uid", lambda o: o["metadata"].update(uid="v"), False, True),
-    ("content", lambda o: o["data"].update(a="2"), False, True),
-    ("deletion", lambda o: o["metadata"].update(deletionTimestamp="t"), False, True),
+    ("nothing", lambda live: None, False, False),
+    ("status", lambda live: live.update(status={"x": 2}), False, False),
+    ("resourceVersion", lambda live: live["metadata"].update(resourceVersion="8"), False, False),
+    ("generation", lambda live: live["metadata"].update(generation=3), False, False),
+    ("a status entry", lambda live: live["metadata"]["managedFields"].pop(), False, False),
+    ("our time", lambda live: live["metadata"]["managedFields"][1].update(time="later"), True, False),
+    ("other manager's time", lambda live: live["metadata"]["managedFields"][0].update(time="later"), False, False),
+    ("other manager's entry", lambda live: live["metadata"]["managedFields"].pop(0), False, True),
+    ("our entry removed", lambda live: live["metadata"]["managedFields"].pop(1), True, True),
+    ("our fields", lambda live: live["metadata"]["managedFields"][1]["fieldsV1"].update({"f:x": {}}), True, True),
+    ("our apiVersion", lambda live: live["metadata"]["managedFields"][1].update(apiVersion="v2"), True, True),
+    ("owned label", lambda live: live["metadata"]["labels"].update(mine="z"), True, True),
+    ("owned label removed", lambda live: live["metadata"]["labels"].pop("mine"), True, True),
+    ("owned annotation", lambda live: live["metadata"]["annotations"].update(note="z"), True, True),
+    ("unowned label", lambda live: live["metadata"]["labels"].update(theirs="z"), False, True),
+    ("all labels removed", lambda live: live["metadata"].pop("labels"), True, True),
+    ("finalizer", lambda live: live["metadata"].update(finalizers=[]), True, True),
+    ("owner", lambda live: live["metadata"].update(ownerReferences=[{"uid": "live"}]), True, True),
+    ("uid", lambda live: live["metadata"].update(uid="v"), False, True),
+    ("content", lambda live: live["data"].update(a="2"), False, True),
+    ("deletion", lambda live: live["metadata"].update(deletionTimestamp="t"), False, True),
 ]
 
 
-@pytest.mark.parametrize(("change", "own", "print_"), [row[1:] for row in CHANGES], ids=[row[0] for row in CHANGES])
-def test_ownership_hash_and_fingerprint_change_only_for_relevant_edits(change: Change, own: bool, print_: bool) -> None:
+@pytest.mark.parametrize(
+    ("change", "ownership", "fingerprint"), [row[1:] for row in CHANGES], ids=[row[0] for row in CHANGES]
+)
+def test_ownership_hash_and_fingerprint_change_only_for_relevant_edits(
+    change: Change, ownership: bool, fingerprint: bool
+) -> None:
     after = copy.deepcopy(LIVE)
     change(after)
-    moved = ownership_hash(KEY, after["metadata"]) != ownership_hash(KEY, LIVE["metadata"])
-    assert (moved, fingerprint(KEY, after) != fingerprint(KEY, LIVE)) == (own, print_)
+    hash_changed = hash_ownership(KEY, after["metadata"]) != hash_ownership(KEY, LIVE["metadata"])
+    assert (hash_changed, compute_fingerprint(KEY, after) != compute_fingerprint(KEY, LIVE)) == (ownership, fingerprint)
 
 
 def test_ownership_hash_is_empty_without_own_entry() -> None:
-    assert ownership_hash(KEY, {}) == ""
+    assert hash_ownership(KEY, {}) == ""
     bare = {"manager": "rendimiento-addons", "operation": "Apply"}
-    assert ownership_hash(KEY, {"managedFields": [bare]}) not in ("", ownership_hash(KEY, LIVE["metadata"]))
-    assert fingerprint(KEY, {"metadata": {"name": "a"}}) != fingerprint(KEY, {"metadata": {"name": "b"}})
+    assert hash_ownership(KEY, {"managedFields": [bare]}) not in ("", hash_ownership(KEY, LIVE["metadata"]))
+    assert compute_fingerprint(KEY, {"metadata": {"name": "a"}}) != compute_fingerprint(
+        KEY, {"metadata": {"name": "b"}}
+    )
 
 
 def test_hashing_does_not_modify_object() -> None:
     before = copy.deepcopy(LIVE)
-    fingerprint(KEY, LIVE)
-    ownership_hash(KEY, LIVE["metadata"])
+    compute_fingerprint(KEY, LIVE)
+    hash_ownership(KEY, LIVE["metadata"])
     assert before == LIVE
 
 
-def test_applied_facts_come_from_response_and_desired_object() -> None:
-    body = {"kind": "ConfigMap"}
-    assert facts_of(KEY, LIVE, body, "c/1") == AppliedFacts(
-        "u", "7", 2, ownership_hash(KEY, LIVE["metadata"]), body_hash(KEY, body), "c/1"
+def test_applied_state_comes_from_response_and_desired_object() -> None:
+    desired = {"kind": "ConfigMap"}
+    assert build_applied_state(KEY, LIVE, desired, "c/1") == AppliedState(
+        "u", "7", 2, hash_ownership(KEY, LIVE["metadata"]), hash_desired_object(KEY, desired), "c/1"
     )
-    assert body_hash(KEY, body) != body_hash(b"other", body)
+    assert hash_desired_object(KEY, desired) != hash_desired_object(b"other", desired)
 
 
 def test_fingerprint_ignores_aggregated_rbac_rules() -> None:
@@ -129,8 +138,11 @@ def test_fingerprint_ignores_aggregated_rbac_rules() -> None:
         entries = [{"manager": manager, "operation": "Apply", "fieldsV1": {}} for manager in ("ours", *managers)]
         return {"kind": "ClusterRole", "metadata": {"name": "a", "managedFields": entries}, "rules": rules, **fields}
 
-    gathering = {"aggregationRule": {"clusterRoleSelectors": [{"matchLabels": {"a": "b"}}]}}
-    before = fingerprint(KEY, role([], **gathering))
-    assert fingerprint(KEY, role([{"verbs": ["get"]}], "clusterrole-aggregation-controller", **gathering)) == before
-    assert fingerprint(KEY, role([], "other", **gathering)) != before
-    assert fingerprint(KEY, role([])) != fingerprint(KEY, role([{"verbs": ["get"]}]))
+    aggregation = {"aggregationRule": {"clusterRoleSelectors": [{"matchLabels": {"a": "b"}}]}}
+    before = compute_fingerprint(KEY, role([], **aggregation))
+    assert (
+        compute_fingerprint(KEY, role([{"verbs": ["get"]}], "clusterrole-aggregation-controller", **aggregation))
+        == before
+    )
+    assert compute_fingerprint(KEY, role([], "other", **aggregation)) != before
+    assert compute_fingerprint(KEY, role([])) != compute_fingerprint(KEY, role([{"verbs": ["get"]}]))

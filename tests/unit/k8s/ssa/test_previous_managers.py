@@ -6,7 +6,10 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.managers import absorbable, without_marks
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.ssa.previous_managers import (
+    find_migratable_entries,
+    strip_previous_manager_metadata,
+)
 
 
 def owned_by(manager: str, **fields: Any) -> dict[str, Any]:
@@ -16,7 +19,7 @@ def owned_by(manager: str, **fields: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(
-    ("manager", "absorbed"),
+    ("manager", "is_migrated"),
     [
         ("kubectl-client-side-apply", True),
         ("kubectl", True),
@@ -37,25 +40,25 @@ def owned_by(manager: str, **fields: Any) -> dict[str, Any]:
         ("", False),
     ],
 )
-def test_migrates_ownership_only_from_known_deployment_tools(manager: str, absorbed: bool) -> None:
-    assert bool(absorbable(owned_by(manager))) is absorbed
+def test_migrates_ownership_only_from_known_deployment_tools(manager: str, is_migrated: bool) -> None:
+    assert bool(find_migratable_entries(owned_by(manager))) is is_migrated
 
 
 def test_subresource_ownership_is_not_migrated() -> None:
-    assert absorbable(owned_by("kubectl", subresource="scale")) == []
+    assert find_migratable_entries(owned_by("kubectl", subresource="scale")) == []
 
 
 @pytest.mark.parametrize("data", [{}, {"a": {}}, {"a": []}])
 def test_manager_of_only_empty_fields_is_not_migrated(data: dict[str, Any]) -> None:
     manifest = owned_by("kubectl", fieldsV1={"f:data": {"f:a": {}}})
-    assert absorbable({**manifest, "data": data}) == []
+    assert find_migratable_entries({**manifest, "data": data}) == []
 
 
 @pytest.mark.parametrize("manager", ["OpenAPI-Generator", "Go-http-client"])
 def test_generic_client_with_last_applied_annotation_is_migrated(manager: str) -> None:
     manifest = owned_by(manager)
     manifest["metadata"]["annotations"] = {"kubectl.kubernetes.io/last-applied-configuration": "{}"}
-    assert [entry.manager for entry in absorbable(manifest)] == [manager]
+    assert [entry.manager for entry in find_migratable_entries(manifest)] == [manager]
 
 
 def test_metadata_of_migrated_tool_is_ignored_in_comparison() -> None:
@@ -66,5 +69,5 @@ def test_metadata_of_migrated_tool_is_ignored_in_comparison() -> None:
             "labels": {"app.kubernetes.io/managed-by": "Helm"},
         }
     }
-    assert without_marks(manifest, False) is manifest
-    assert without_marks(manifest, True) == {"metadata": {"name": "a", "annotations": {"mine": "x"}}}
+    assert strip_previous_manager_metadata(manifest, False) is manifest
+    assert strip_previous_manager_metadata(manifest, True) == {"metadata": {"name": "a", "annotations": {"mine": "x"}}}

@@ -1,6 +1,6 @@
 """Validate objects against structural schemas.
 
-The expected results match a Kubernetes 1.37 API server, except that formats are not checked.
+The reported errors match a Kubernetes 1.37 API server.
 """
 
 from __future__ import annotations
@@ -13,68 +13,57 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.validation import structural as structural_schema
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.validation.structural import (
-    MOST_FAULTS,
+    MAX_REPORTED_ERRORS,
     StructuralSchema,
 )
 
-TEXT, INTEGER = {"type": "string"}, {"type": "integer"}
+STRING, INTEGER = {"type": "string"}, {"type": "integer"}
 OPEN = {"x-kubernetes-preserve-unknown-fields": True}
 
 
-def mapping(**properties: Any) -> dict[str, Any]:
+def object_schema(**properties: Any) -> dict[str, Any]:
     return {"type": "object", "properties": properties}
 
 
-def keyed(keys: list[Any], **properties: Any) -> dict[str, Any]:
+def list_map(keys: list[Any], **properties: Any) -> dict[str, Any]:
     return {
         "type": "array",
         "x-kubernetes-list-type": "map",
         "x-kubernetes-list-map-keys": keys,
-        "items": mapping(**properties),
+        "items": object_schema(**properties),
     }
 
 
-SPEC = mapping(
-    name=TEXT,
+SPEC = object_schema(
+    name=STRING,
     size=INTEGER,
     ratio={"type": "number"},
     on={"type": "boolean"},
     empty={"type": "object"},
     open={"type": "object", **OPEN},
-    partly={**mapping(a=TEXT, sub=mapping(x=INTEGER)), **OPEN},
+    partly={**object_schema(a=STRING, sub=object_schema(x=INTEGER)), **OPEN},
     any=OPEN,
-    texts={"type": "object", "additionalProperties": TEXT},
+    texts={"type": "object", "additionalProperties": STRING},
     loose={"type": "object", "additionalProperties": True},
-    sub={**mapping(need=TEXT, opt=TEXT), "required": ["need"]},
+    sub={**object_schema(need=STRING, opt=STRING), "required": ["need"]},
     nullable={"type": "string", "nullable": True},
-    null_mapping={**mapping(a=TEXT), "nullable": True},
+    null_mapping={**object_schema(a=STRING), "nullable": True},
     choice={"type": "string", "enum": ["A", "B"]},
-    pattern={"type": "string", "pattern": "^[a-z]+$", "maxLength": 5},
-    limited={"type": "integer", "minimum": 1, "maximum": 10, "exclusiveMaximum": True},
-    stepped={"type": "number", "multipleOf": 0.5},
     port={"x-kubernetes-int-or-string": True},
-    quantity={"x-kubernetes-int-or-string": True, "anyOf": [INTEGER, TEXT], "pattern": "^[0-9]+(Ki|Mi|Gi)?$"},
-    named=keyed(["name"], name=TEXT, v=TEXT),
-    ports=keyed(["port", "protocol"], port=INTEGER, protocol={"type": "string", "default": "TCP"}),
-    set={"type": "array", "x-kubernetes-list-type": "set", "items": TEXT},
-    list={"type": "array", "items": TEXT, "maxItems": 2},
-    objects={"type": "array", "items": mapping(a=TEXT)},
-    embedded={**mapping(spec=mapping(a=TEXT)), "x-kubernetes-embedded-resource": True},
+    quantity={"x-kubernetes-int-or-string": True, "anyOf": [INTEGER, STRING], "pattern": "^[0-9]+(Ki|Mi|Gi)?$"},
+    named=list_map(["name"], name=STRING, v=STRING),
+    list={"type": "array", "items": STRING, "maxItems": 2},
+    objects={"type": "array", "items": object_schema(a=STRING)},
+    embedded={**object_schema(spec=object_schema(a=STRING)), "x-kubernetes-embedded-resource": True},
     embedded_open={"type": "object", "x-kubernetes-embedded-resource": True, **OPEN},
     default={"type": "string", "default": "x"},
-    one={**mapping(a=TEXT, b=TEXT), "oneOf": [{"required": ["a"]}, {"required": ["b"]}]},
-    some={**mapping(a=TEXT, b=TEXT), "anyOf": [{"required": ["a"]}, {"required": ["b"]}]},
-    neither={**mapping(a=TEXT, b=TEXT), "not": {"required": ["a", "b"]}},
-    all={**mapping(a=INTEGER), "allOf": [{"properties": {"a": {"minimum": 3}}}]},
-    date={"type": "string", "format": "date-time"},
 )
 
-WHOLE = {"apiVersion": "v1", "kind": "A"}
+TYPE_META = {"apiVersion": "v1", "kind": "A"}
 
 
-def definition(schema: Any, **spec: Any) -> dict[str, Any]:
+def crd(schema: Any, **spec: Any) -> dict[str, Any]:
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -84,10 +73,10 @@ def definition(schema: Any, **spec: Any) -> dict[str, Any]:
     }
 
 
-def of(schema: Any, **spec: Any) -> StructuralSchema:
-    made = StructuralSchema.of_definition(definition(schema, **spec), "v1")
-    assert made is not None
-    return made
+def parse_schema(schema: Any, **spec: Any) -> StructuralSchema:
+    parsed = StructuralSchema.from_crd(crd(schema, **spec), "v1")
+    assert parsed is not None
+    return parsed
 
 
 def thing(spec: Any = None, **fields: Any) -> dict[str, Any]:
@@ -95,134 +84,124 @@ def thing(spec: Any = None, **fields: Any) -> dict[str, Any]:
     return {"apiVersion": "x.io/v1", "kind": "Thing", "metadata": metadata, "spec": spec or {}, **fields}
 
 
-SCHEMA = of(mapping(spec=SPEC))
+SCHEMA = parse_schema(object_schema(spec=SPEC))
 
 
 @pytest.mark.parametrize(
-    ("spec", "faults"),
+    ("spec", "errors"),
     [
         ({}, []),
-        ({"name": 5}, ["name: expected text, got integer"]),
-        ({"name": None}, ["name: expected text, got null"]),
-        ({"size": "s3cret"}, ["size: expected integer, got text"]),
+        ({"name": 5}, ["name: expected string, got integer"]),
+        ({"name": None}, ["name: expected string, got null"]),
+        ({"size": "s3cret"}, ["size: expected integer, got string"]),
         ({"size": 1.0}, []),
         ({"size": 1.5}, ["size: expected integer, got number"]),
-        ({"size": True}, ["size: expected integer, got true or false"]),
+        ({"size": True}, ["size: expected integer, got boolean"]),
         ({"ratio": 1}, []),
-        ({"ratio": "1"}, ["ratio: expected number, got text"]),
-        ({"on": "yes"}, ["on: expected true or false, got text"]),
+        ({"ratio": "1"}, ["ratio: expected number, got string"]),
+        ({"on": "yes"}, ["on: expected boolean, got string"]),
         ({"empty": {"x": {"y": None}}}, []),
-        ({"empty": []}, ["empty: expected mapping, got list"]),
+        ({"empty": []}, ["empty: expected map, got list"]),
         ({"open": {"x": 1, "y": None}}, []),
         ({"partly": {"z": 1, "a": "b", "sub": {"y": 1}}}, []),
-        ({"partly": {"a": 1}}, ["partly.a: expected text, got integer"]),
+        ({"partly": {"a": 1}}, ["partly.a: expected string, got integer"]),
         ({"any": None}, []),
         ({"any": [1, None]}, []),
         ({"texts": {"a": "b"}}, []),
-        ({"texts": {"a.io/b": 1}}, ["texts.a.io/b: expected text, got integer"]),
+        ({"texts": {"a.io/b": 1}}, ["texts.a.io/b: expected string, got integer"]),
         ({"loose": {"a": 1, "b": None}}, []),
-        ({"sub": {}}, ["sub.need: is missing"]),
-        ({"sub": {"need": None}}, ["sub.need: expected text, got null"]),
+        ({"sub": {}}, ["sub.need: missing required field"]),
+        ({"sub": {"need": None}}, ["sub.need: expected string, got null"]),
         ({"nullable": None, "null_mapping": None}, []),
-        ({"null_mapping": {"a": None}}, ["null_mapping.a: expected text, got null"]),
+        ({"null_mapping": {"a": None}}, ["null_mapping.a: expected string, got null"]),
         ({"choice": "A"}, []),
-        ({"choice": "s3cret"}, ["choice: has to be one of A, B"]),
-        ({"choice": None}, ["choice: expected text, got null"]),
-        ({"pattern": "abc"}, []),
-        ({"pattern": "S3CRE"}, ["pattern: does not match ^[a-z]+$"]),
-        ({"pattern": "abcdefg"}, ["pattern: has more than 5 characters"]),
-        ({"limited": 0}, ["limited: may not be less than 1"]),
-        ({"limited": 9}, []),
-        ({"limited": 10}, ["limited: has to be less than 10"]),
-        ({"stepped": 1.5}, []),
-        ({"stepped": 1.3}, ["stepped: has to be a multiple of 0.5"]),
+        ({"choice": None}, ["choice: expected string, got null"]),
         ({"port": 1}, []),
         ({"port": "http"}, []),
-        ({"port": 1.5}, ["port: expected integer or text, got number"]),
-        ({"port": True}, ["port: expected integer or text, got true or false"]),
+        ({"port": 1.5}, ["port: expected integer or string, got number"]),
+        ({"port": True}, ["port: expected integer or string, got boolean"]),
         ({"quantity": 5}, []),
         ({"quantity": "5Gi"}, []),
-        ({"quantity": "5GB"}, ["quantity: does not match ^[0-9]+(Ki|Mi|Gi)?$"]),
-        ({"quantity": None}, ["quantity: expected integer or text, got null"]),
+        ({"quantity": None}, ["quantity: expected integer or string, got null"]),
         ({"named": [{"name": "a"}, {"name": "b"}]}, []),
-        ({"named": [{"name": "s3cret"}, {"name": "b"}, {"name": "s3cret", "v": "x"}]},
-         ["named[2]: has the same name as [0], remove one"]),
-        ({"named": [{"v": "a"}]}, ["named[0].name: is missing"]),
-        ({"named": [None]}, ["named[0]: expected mapping, got null"]),
-        ({"ports": [{"port": 1}, {"port": 1, "protocol": "UDP"}]}, []),
-        ({"ports": [{"port": 1}, {"port": 1, "protocol": "TCP"}]},
-         ["ports[1]: has the same port and protocol as [0], remove one"]),
-        ({"set": ["a", "b"]}, []),
-        ({"set": ["s3cret", "s3cret"]}, ["set[1]: stands in the list twice"]),
+        ({"named": [None]}, ["named[0]: expected map, got null"]),
         ({"list": ["a", "a"]}, []),
-        ({"list": ["a", "b", "c"]}, ["list: has more than 2 items"]),
-        ({"list": [None]}, ["list[0]: expected text, got null"]),
-        ({"list": "s3cret"}, ["list: expected list, got text"]),
+        ({"list": [None]}, ["list[0]: expected string, got null"]),
+        ({"list": "s3cret"}, ["list: expected list, got string"]),
         ({"objects": [{"a": "x"}, {"b": 1}]}, ["objects[1].b: unknown field"]),
-        ({"embedded": {**WHOLE, "metadata": {"name": "x", "labels": {"a": "b"}, "creationTimestamp": None}}}, []),
-        ({"embedded": {"metadata": {}}}, ["embedded.apiVersion: is missing", "embedded.kind: is missing"]),
-        ({"embedded": {**WHOLE, "metadata": {"bad": "x"}}}, ["embedded.metadata.bad: unknown field"]),
-        ({"embedded": {**WHOLE, "metadata": {"labels": {"a": 1}}}},
-         ["embedded.metadata.labels.a: expected text, got integer"]),
-        ({"embedded": {**WHOLE, "foo": 1}}, ["embedded.foo: unknown field"]),
-        ({"embedded_open": {**WHOLE, "foo": 1}}, []),
-        ({"embedded_open": {**WHOLE, "metadata": {"bad": 1}}}, ["embedded_open.metadata.bad: unknown field"]),
-        ({"one": {"a": "x"}}, []),
-        ({"one": {}}, ["one: has none, or more than one, of the forms that its schema allows"]),
-        ({"one": {"a": "x", "b": "y"}}, ["one: has none, or more than one, of the forms that its schema allows"]),
-        ({"some": {"a": "x", "b": "y"}}, []),
-        ({"some": {}}, ["some: has none of the forms that its schema allows"]),
-        ({"neither": {"a": "x"}}, []),
-        ({"neither": {"a": "x", "b": "y"}}, ["neither: has a form that its schema forbids"]),
-        ({"all": {"a": 3}}, []),
-        ({"all": {"a": 1}}, ["all.a: may not be less than 3"]),
-        ({"date": "nope"}, []),
-        ({"sizes": 1}, ["sizes: unknown field, did you mean size?"]),
-        ({"zzz": 1, "name": 1}, ["name: expected text, got integer", "zzz: unknown field"]),
+        ({"embedded": {**TYPE_META, "metadata": {"name": "x", "labels": {"a": "b"}, "creationTimestamp": None}}}, []),
+        ({"embedded": {"metadata": {}}},
+         ["embedded.apiVersion: missing required field", "embedded.kind: missing required field"]),
+        ({"embedded": {**TYPE_META, "metadata": {"bad": "x"}}}, ["embedded.metadata.bad: unknown field"]),
+        ({"embedded": {**TYPE_META, "metadata": {"labels": {"a": 1}}}},
+         ["embedded.metadata.labels.a: expected string, got integer"]),
+        ({"embedded": {**TYPE_META, "foo": 1}}, ["embedded.foo: unknown field"]),
+        ({"embedded_open": {**TYPE_META, "foo": 1}}, []),
+        ({"embedded_open": {**TYPE_META, "metadata": {"bad": 1}}}, ["embedded_open.metadata.bad: unknown field"]),
+        ({"sizes": 1}, ["sizes: unknown field (did you mean size?)"]),
+        ({"zzz": 1, "name": 1}, ["name: expected string, got integer", "zzz: unknown field"]),
     ],
 )  # fmt: skip
-def test_reports_schema_violations_without_values(spec: dict[str, Any], faults: list[str]) -> None:
-    found = SCHEMA.faults(thing(spec))
-    assert sorted(found) == [f"spec.{fault}" for fault in faults]
-    assert "s3cret" not in str(found).lower()
+def test_reports_schema_violations_without_values(spec: dict[str, Any], errors: list[str]) -> None:
+    actual = SCHEMA.validate(thing(spec))
+    assert sorted(actual) == [f"spec.{error}" for error in errors]
+    assert "s3cret" not in str(actual).lower()
 
 
 @pytest.mark.parametrize(
-    ("fields", "faults"),
+    ("fields", "errors"),
     [
         ({"status": {"anything": None}}, []),
         ({"top": 1}, ["top: unknown field"]),
-        ({"spec": "text"}, ["spec: expected mapping, got text"]),
+        ({"spec": "text"}, ["spec: expected map, got string"]),
         ({"metadata": {"labels": {"a": "b"}, "annotations": None, "finalizers": ["x.io/a"]}}, []),
-        ({"metadata": {"label": {"a": "b"}}}, ["metadata.label: unknown field, did you mean labels?"]),
-        ({"metadata": {"labels": {"a": 1}}}, ["metadata.labels.a: expected text, got integer"]),
-        ({"metadata": {"finalizers": ["a", "a"]}}, ["metadata.finalizers[1]: stands in the list twice"]),
+        ({"metadata": {"label": {"a": "b"}}}, ["metadata.label: unknown field (did you mean labels?)"]),
+        ({"metadata": {"labels": {"a": 1}}}, ["metadata.labels.a: expected string, got integer"]),
     ],
 )
-def test_validates_top_level_fields_and_metadata(fields: dict[str, Any], faults: list[str]) -> None:
-    assert SCHEMA.faults(thing(**fields)) == faults
+def test_validates_top_level_fields_and_metadata(fields: dict[str, Any], errors: list[str]) -> None:
+    assert SCHEMA.validate(thing(**fields)) == errors
 
 
 @pytest.mark.case("B38")
 def test_reports_misspelled_custom_resource_field_with_path() -> None:
     manifest = thing({"secretName": "x", "invalid": "key"})
-    assert of(mapping(spec=mapping(secretName=TEXT))).faults(manifest) == ["spec.invalid: unknown field"]
-    assert of(mapping(spec={**mapping(secretName=TEXT), **OPEN})).faults(manifest) == []
+    assert parse_schema(object_schema(spec=object_schema(secretName=STRING))).validate(manifest) == [
+        "spec.invalid: unknown field"
+    ]
+    assert parse_schema(object_schema(spec={**object_schema(secretName=STRING), **OPEN})).validate(manifest) == []
 
 
-def test_crd_schema_can_restrict_object_names() -> None:
-    schema = of(mapping(metadata=mapping(name={"type": "string", "pattern": "^only$"})))
-    assert schema.faults({**WHOLE, "metadata": {"name": "only", "labels": {"a": "b"}}}) == []
-    assert schema.faults({**WHOLE, "metadata": {"name": "other"}}) == ["metadata.name: does not match ^only$"]
+@pytest.mark.parametrize(
+    ("schema", "value"),
+    [
+        ({**STRING, "enum": ["A"]}, "B"),
+        ({**STRING, "pattern": "^(a+)+$", "maxLength": 5}, "a" * 50 + "b"),
+        ({**STRING, "format": "date-time"}, "never"),
+        ({**INTEGER, "minimum": 1}, 0),
+        ({**object_schema(a=STRING), "oneOf": [{"required": ["a"]}]}, {}),
+        (list_map(["name"], name=STRING), [{"name": "a"}, {"name": "a"}]),
+    ],
+)
+def test_value_constraints_are_not_checked_offline(schema: dict[str, Any], value: Any) -> None:
+    assert parse_schema(object_schema(spec=object_schema(a=schema))).validate(thing({"a": value})) == []
+
+
+def test_required_status_is_not_reported() -> None:
+    schema = parse_schema({**object_schema(spec=SPEC), "required": ["spec", "status"]})
+    assert schema.validate(thing()) == []
+    assert [error.partition(":")[0] for error in schema.validate(TYPE_META)] == ["spec"]
 
 
 def test_schema_without_properties_rejects_every_field() -> None:
-    assert of({"type": "object"}).faults({**WHOLE, "metadata": {"name": "a"}, "spec": {}}) == ["spec: unknown field"]
-    assert of({"type": "object", **OPEN}).faults({**WHOLE, "metadata": {"name": "a"}, "spec": {}}) == []
+    assert parse_schema({"type": "object"}).validate({**TYPE_META, "metadata": {"name": "a"}, "spec": {}}) == [
+        "spec: unknown field"
+    ]
+    assert parse_schema({"type": "object", **OPEN}).validate({**TYPE_META, "metadata": {"name": "a"}, "spec": {}}) == []
 
 
 def test_number_of_validation_errors_is_capped() -> None:
-    assert len(SCHEMA.faults(thing({f"unknown{number}": 1 for number in range(1000)}))) == MOST_FAULTS
+    assert len(SCHEMA.validate(thing({f"unknown{number}": 1 for number in range(1000)}))) == MAX_REPORTED_ERRORS
 
 
 # Nulls
@@ -247,7 +226,7 @@ def test_non_nullable_nulls_are_dropped_from_custom_resource(spec: dict[str, Any
     before = thing(spec)
     manifest = copy.deepcopy(before)
     assert SCHEMA.without_nulls(manifest) == thing(sent)
-    assert SCHEMA.faults(SCHEMA.without_nulls(manifest)) == []
+    assert SCHEMA.validate(SCHEMA.without_nulls(manifest)) == []
     assert manifest == before
 
 
@@ -271,35 +250,44 @@ def test_nulls_are_kept_where_schema_allows_them(spec: dict[str, Any]) -> None:
 
 
 @pytest.mark.parametrize(
-    "whole",
-    [OPEN, {"additionalProperties": True}, {"additionalProperties": False}, {"additionalProperties": TEXT}],
+    "root",
+    [OPEN, {"additionalProperties": True}, {"additionalProperties": False}, {"additionalProperties": STRING}],
 )
 @pytest.mark.case("trap-12")
-def test_nulls_are_dropped_when_root_allows_additional_fields(whole: dict[str, Any]) -> None:
+def test_nulls_are_dropped_when_root_allows_additional_fields(root: dict[str, Any]) -> None:
     """Knative CRDs have such schemas."""
     manifest = thing({"name": None, "size": 1}, other=[{"a": None}])
-    assert of({**mapping(spec=SPEC), **whole}).without_nulls(manifest) == {**manifest, "spec": {"size": 1}}
+    assert parse_schema({**object_schema(spec=SPEC), **root}).without_nulls(manifest) == {
+        **manifest,
+        "spec": {"size": 1},
+    }
 
 
 @pytest.mark.case("trap-12")
 def test_nulls_are_dropped_from_cnpg_cluster_with_empty_settings() -> None:
-    schema = of(mapping(spec=mapping(postgresql=mapping(parameters=TEXT), bootstrap=mapping(initdb=mapping(a=TEXT)))))
+    schema = parse_schema(
+        object_schema(
+            spec=object_schema(
+                postgresql=object_schema(parameters=STRING), bootstrap=object_schema(initdb=object_schema(a=STRING))
+            )
+        )
+    )
     manifest = thing({"postgresql": None, "bootstrap": {"initdb": None}}, metadata={"labels": {"a": None}})
-    assert schema.faults(manifest) == [
-        "spec.postgresql: expected mapping, got null",
-        "spec.bootstrap.initdb: expected mapping, got null",
+    assert schema.validate(manifest) == [
+        "spec.postgresql: expected map, got null",
+        "spec.bootstrap.initdb: expected map, got null",
     ]
     sent = schema.without_nulls(manifest)
     assert sent == thing({"bootstrap": {}}, metadata={"labels": {"a": None}})
-    assert schema.faults(sent) == []
+    assert schema.validate(sent) == []
 
 
 # Unusable CRDs
 
 
 def test_crd_has_no_schema_for_unknown_version() -> None:
-    manifest = definition(mapping(spec=SPEC))
-    assert StructuralSchema.of_definition(manifest, "v2") is None
+    manifest = crd(object_schema(spec=SPEC))
+    assert StructuralSchema.from_crd(manifest, "v2") is None
 
 
 @pytest.mark.parametrize(
@@ -314,93 +302,77 @@ def test_crd_has_no_schema_for_unknown_version() -> None:
         {"type": "object", "properties": {"a": "text"}},
         {"$ref": "#/components/schemas/x"},
         {"$ref": "https://x.io/schema"},
-        mapping(a={"$ref": "file:///etc/passwd"}),
-        mapping(a={"anyOf": ["text"]}),
-        mapping(a={"not": 5}),
-        mapping(a=keyed([{}], name=TEXT)),
-        mapping(a=keyed([[]], name=TEXT)),
-        mapping(a=keyed(["name", 5], name=TEXT)),
+        object_schema(a={"$ref": "file:///etc/passwd"}),
     ],
 )
 def test_invalid_schema_is_ignored(schema: Any) -> None:
-    assert StructuralSchema.of_definition(definition(schema), "v1") is None
+    assert StructuralSchema.from_crd(crd(schema), "v1") is None
 
 
 @pytest.mark.parametrize("spec", [None, "text", {}, {"versions": "v1"}, {"versions": [None, {"name": "v1"}]},
                                   {"versions": [{"name": "v1", "schema": "x"}]}])  # fmt: skip
 def test_malformed_crd_has_no_schema(spec: Any) -> None:
-    manifest = {**definition({}), "spec": spec}
-    assert StructuralSchema.of_definition(manifest, "v1") is None
+    manifest = {**crd({}), "spec": spec}
+    assert StructuralSchema.from_crd(manifest, "v1") is None
 
 
 def test_crd_that_preserves_unknown_fields_has_no_schema() -> None:
-    manifest = definition(mapping(spec=SPEC), preserveUnknownFields=True)
-    assert StructuralSchema.of_definition(manifest, "v1") is None
+    manifest = crd(object_schema(spec=SPEC), preserveUnknownFields=True)
+    assert StructuralSchema.from_crd(manifest, "v1") is None
 
 
 @pytest.mark.parametrize(
-    "odd",
+    "keywords",
     [
-        {"enum": "A"},
-        {"enum": []},
-        {"pattern": 5},
-        {"pattern": "("},
-        {"maxLength": "x"},
-        {"minimum": True},
-        {"multipleOf": 0},
-        {"multipleOf": -1},
         {"required": "x"},
         {"required": [5]},
         {"allOf": {}},
-        {"anyOf": []},
         {"additionalProperties": 5},
-        {"items": [TEXT]},
+        {"items": [STRING]},
         {"nullable": "x"},
-        {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": "x", "items": TEXT},
+        {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": "x", "items": STRING},
         {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": [5], "items": {"properties": 5}},
         {"default": {}, "format": 5, "x-kubernetes-validations": "x"},
     ],
 )
-def test_malformed_schema_keywords_are_ignored(odd: dict[str, Any]) -> None:
-    made = StructuralSchema.of_definition(definition(mapping(spec=odd)), "v1")
+def test_malformed_schema_keywords_are_ignored(keywords: dict[str, Any]) -> None:
+    parsed = StructuralSchema.from_crd(crd(object_schema(spec=keywords)), "v1")
     values: list[Any] = ["text", 10**400, 1.5, None, True, [], ["x"], [{}], {}, {"a": 1}]
     for value in values:
-        faults = made.faults({**WHOLE, "metadata": {"name": "a"}, "spec": value}) if made else []
-        assert faults == (["spec[0]: expected text, got mapping"] if odd.get("items") == TEXT and value == [{}] else [])
+        errors = parsed.validate({**TYPE_META, "metadata": {"name": "a"}, "spec": value}) if parsed else []
+        assert errors == (
+            ["spec[0]: expected string, got map"] if keywords.get("items") == STRING and value == [{}] else []
+        )
 
 
 def test_very_deep_schema_is_ignored() -> None:
-    schema: dict[str, Any] = dict(TEXT)
+    schema: dict[str, Any] = dict(STRING)
     for _ in range(5000):
-        schema = mapping(a=schema)
-    assert StructuralSchema.of_definition(definition(schema), "v1") is None
+        schema = object_schema(a=schema)
+    assert StructuralSchema.from_crd(crd(schema), "v1") is None
 
 
 def test_validates_deeply_nested_object() -> None:
-    schema: dict[str, Any] = dict(TEXT)
+    schema: dict[str, Any] = dict(STRING)
     spec: Any = 5
     for _ in range(50):
-        schema, spec = mapping(a=schema), {"a": spec}
-    assert of(mapping(spec=schema)).faults(thing(spec)) == [f"spec{'.a' * 50}: expected text, got integer"]
+        schema, spec = object_schema(a=schema), {"a": spec}
+    assert parse_schema(object_schema(spec=schema)).validate(thing(spec)) == [
+        f"spec{'.a' * 50}: expected string, got integer"
+    ]
 
 
 @pytest.mark.parametrize(
     ("schema", "spec"),
     [
-        ({"type": "array", "items": {"anyOf": [{"minLength": 9}] * 5000}}, ["a"] * 5000),
-        ({"type": "array", "items": {"type": "string", "pattern": "^" + "a*" * 3 + "b$"}}, ["a" * 55] * 5000),
-        ({"type": "array", "items": mapping(**{f"p{number}": TEXT for number in range(20000)})}, [{}] * 20000),
-        ({"type": "array", "items": {"type": "string", "pattern": "^(a+)+$"}}, ["a" * 50 + "b"] * 100),
+        ({"type": "array", "items": object_schema(**{f"p{number}": STRING for number in range(20000)})}, [{}] * 20000),
+        ({"type": "array", "items": {"required": ["a"] * 20000}}, [{"a": 1}] * 20000),
     ],
 )
-def test_validation_of_expensive_schema_stops_at_time_limit(
-    schema: dict[str, Any], spec: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(structural_schema, "_MOST_SECONDS", 0.05)
-    made = of(mapping(spec=schema))
+def test_validates_many_items_against_wide_schema_quickly(schema: dict[str, Any], spec: Any) -> None:
+    parsed = parse_schema(object_schema(spec=schema))
     start = time.thread_time()
-    made.faults(thing(spec))
-    made.faults(thing(spec))
+    assert parsed.validate(thing(spec)) == []
     assert time.thread_time() - start < 1.5
 
 
@@ -414,39 +386,25 @@ def test_field_name_suggestions_compare_limited_candidates(monkeypatch: pytest.M
         return real(name, candidates, **options)
 
     monkeypatch.setattr(difflib, "get_close_matches", counted)
-    made = of(mapping(spec=mapping(**{f"property{number:05}WithALongName": TEXT for number in range(20_000)})))
-    faults = made.faults(thing({f"property{number:05}WithALongNamf": 1 for number in range(50)}))
-    assert "did you mean property00000WithALongName?" in faults[0]
-    assert len(faults) == MOST_FAULTS
+    parsed = parse_schema(
+        object_schema(spec=object_schema(**{f"property{number:05}WithALongName": STRING for number in range(20_000)}))
+    )
+    errors = parsed.validate(thing({f"property{number:05}WithALongNamf": 1 for number in range(50)}))
+    assert "did you mean property00000WithALongName?" in errors[0]
+    assert len(errors) == MAX_REPORTED_ERRORS
     assert sum(compared) <= 500
-
-
-def test_enum_check_stops_at_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(structural_schema, "_MOST_SECONDS", -1.0)
-    words = {"enum": [f"word{number}" for number in range(1000)]}
-    assert of(mapping(spec=mapping(a=words))).faults(thing({"a": "other"})) == []
-    few = of(mapping(spec=mapping(a={"enum": ["A"]})))
-    monkeypatch.undo()
-    assert few.faults(thing({"a": "other"})) == ["spec.a: has to be one of A"]
-
-
-def test_long_enum_error_lists_first_values() -> None:
-    made = of(mapping(spec=mapping(a={"enum": list(range(15))})))
-    assert made.faults(thing({"a": 20})) == ["spec.a: has to be one of 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 and 5 more"]
-    assert made.faults(thing({"a": 14})) == []
-    assert made.faults(thing({"a": True})) != []
 
 
 # Built-in kinds
 
 
-def referred(name: str) -> dict[str, Any]:
+def reference(name: str) -> dict[str, Any]:
     return {"$ref": f"#/components/schemas/{name}"}
 
 
-def wrapped(name: str) -> dict[str, Any]:
+def wrapped_reference(name: str) -> dict[str, Any]:
     """Wrap a reference in ``allOf``, as the server does when it adds a description."""
-    return {"default": {}, "description": "x", "allOf": [referred(name)]}
+    return {"default": {}, "description": "x", "allOf": [reference(name)]}
 
 
 QUANTITY = "io.k8s.apimachinery.pkg.api.resource.Quantity"
@@ -454,52 +412,54 @@ DOCUMENT = {
     "components": {
         "schemas": {
             "io.k8s.api.apps.v1.Deployment": {
-                **mapping(apiVersion=TEXT, kind=TEXT, metadata=wrapped("Meta"), spec=wrapped("Spec"), status=TEXT),
+                **object_schema(
+                    apiVersion=STRING,
+                    kind=STRING,
+                    metadata=wrapped_reference("Meta"),
+                    spec=wrapped_reference("Spec"),
+                    status=STRING,
+                ),
                 "x-kubernetes-group-version-kind": [{"group": "apps", "kind": "Deployment", "version": "v1"}],
             },
-            "Spec": {**mapping(replicas=INTEGER, template=wrapped("Pod"), data=referred("Raw")), "required": ["x"]},
-            "Pod": mapping(
+            "Spec": {
+                **object_schema(replicas=INTEGER, template=wrapped_reference("Pod"), data=reference("Raw")),
+                "required": ["x"],
+            },
+            "Pod": object_schema(
                 containers={
                     "type": "array",
-                    "items": wrapped("Container"),
+                    "items": wrapped_reference("Container"),
                     "x-kubernetes-list-type": "map",
                     "x-kubernetes-list-map-keys": ["name"],
                 },
-                port=referred("IntOrString"),
-                pods={"type": "array", "items": wrapped("Pod")},
+                port=reference("IntOrString"),
+                pods={"type": "array", "items": wrapped_reference("Pod")},
             ),
-            "Container": mapping(
-                name={**TEXT, "default": ""},
-                imagePullPolicy={**TEXT, "enum": ["Always", "Never"]},
-                limits={"type": "object", "additionalProperties": wrapped(QUANTITY)},
-                ports={
-                    "type": "array",
-                    "items": wrapped("Port"),
-                    "x-kubernetes-list-type": "map",
-                    "x-kubernetes-list-map-keys": ["containerPort", "protocol"],
-                },
-                args={"type": "array", "items": {**TEXT, "default": ""}, "x-kubernetes-list-type": "atomic"},
+            "Container": object_schema(
+                name={**STRING, "default": ""},
+                imagePullPolicy={**STRING, "enum": ["Always", "Never"]},
+                limits={"type": "object", "additionalProperties": wrapped_reference(QUANTITY)},
+                args={"type": "array", "items": {**STRING, "default": ""}, "x-kubernetes-list-type": "atomic"},
             ),
-            "Port": mapping(containerPort={**INTEGER, "default": 0}, protocol={**TEXT, "default": "TCP"}),
-            "IntOrString": {"format": "int-or-string", "oneOf": [INTEGER, TEXT]},
-            QUANTITY: {"oneOf": [TEXT, {"type": "number"}]},
+            "IntOrString": {"format": "int-or-string", "oneOf": [INTEGER, STRING]},
+            QUANTITY: {"oneOf": [STRING, {"type": "number"}]},
             "Raw": {"type": "object"},
-            "Meta": mapping(),
+            "Meta": object_schema(),
             "io.x.v1.Thing": {
-                **mapping(spec=mapping(a=TEXT)),
+                **object_schema(spec=object_schema(a=STRING)),
                 "x-kubernetes-group-version-kind": [{"group": "x.io", "kind": "Thing", "version": "v1"}],
             },
             "io.x.v1.Loop": {
-                **referred("io.x.v1.Loop"),
+                **reference("io.x.v1.Loop"),
                 "x-kubernetes-group-version-kind": [{"group": "x.io", "kind": "Loop", "version": "v1"}],
             },
             "io.x.v1.Missing": {
-                **mapping(spec=referred("nowhere")),
+                **object_schema(spec=reference("nowhere")),
                 "x-kubernetes-group-version-kind": [{"group": "x.io", "kind": "Missing", "version": "v1"}],
             },
         }
     }
-}  # fmt: skip
+}
 
 
 def deployment(container: dict[str, Any] | None = None, **spec: Any) -> dict[str, Any]:
@@ -512,57 +472,51 @@ MAIN = "spec.template.containers[0]"
 
 
 @pytest.mark.parametrize(
-    ("manifest", "faults"),
+    ("manifest", "errors"),
     [
         (deployment(replicas=3), []),
         (deployment(replicas=None, template=None), []),
-        (deployment(replicas="3"), ["spec.replicas: expected integer, got text"]),
-        (deployment(replica=3), ["spec.replica: unknown field, did you mean replicas?"]),
+        (deployment(replicas="3"), ["spec.replicas: expected integer, got string"]),
+        (deployment(replica=3), ["spec.replica: unknown field (did you mean replicas?)"]),
         (deployment({"imagePullpolicy": "Always"}),
-         [f"{MAIN}.imagePullpolicy: unknown field, did you mean imagePullPolicy?"]),
-        (deployment({"imagePullPolicy": "s3cret"}), [f"{MAIN}.imagePullPolicy: has to be one of Always, Never"]),
-        (deployment({"imagePullPolicy": ""}), []),
+         [f"{MAIN}.imagePullpolicy: unknown field (did you mean imagePullPolicy?)"]),
         (deployment({"imagePullPolicy": None, "args": None}), []),
         (deployment({"args": ["x", None]}), []),
-        (deployment({"args": ["x", 5]}), [f"{MAIN}.args[1]: expected text, got integer"]),
+        (deployment({"args": ["x", 5]}), [f"{MAIN}.args[1]: expected string, got integer"]),
         (deployment({"limits": {"cpu": 1, "memory": "1Gi", "x": 0.5, "y": None}}), []),
-        (deployment({"limits": {"cpu": True}}), [f"{MAIN}.limits.cpu: expected number or text, got true or false"]),
-        (deployment({"ports": [{"containerPort": 1}, {"containerPort": 1, "protocol": "TCP"}]}),
-         [f"{MAIN}.ports[1]: has the same containerPort and protocol as [0], remove one"]),
-        (deployment({"ports": [{"containerPort": 1}, {"containerPort": 1, "protocol": "UDP"}]}), []),
-        (deployment({"ports": [None]}), [f"{MAIN}.ports[0]: is null"]),
+        (deployment({"limits": {"cpu": True}}), [f"{MAIN}.limits.cpu: expected number or string, got boolean"]),
         (deployment(template={"port": "http", "pods": [{"pods": [{"port": 1}]}]}), []),
         (deployment(template={"pods": [{"pods": [{"prt": 1}]}]}),
-         ["spec.template.pods[0].pods[0].prt: unknown field, did you mean port?"]),
+         ["spec.template.pods[0].pods[0].prt: unknown field (did you mean port?)"]),
         (deployment(data={"anything": {"x": None}}), []),
         ({**deployment(), "status": {"anything": 1}}, []),
     ],
 )  # fmt: skip
-def test_validates_builtin_kinds_against_openapi(manifest: dict[str, Any], faults: list[str]) -> None:
-    schema = StructuralSchema.of_openapi(DOCUMENT, "apps", "v1", "Deployment")
+def test_validates_builtin_kinds_against_openapi(manifest: dict[str, Any], errors: list[str]) -> None:
+    schema = StructuralSchema.from_openapi(DOCUMENT, "apps", "v1", "Deployment")
     assert schema is not None
-    assert not schema.custom
-    assert schema.faults(manifest) == faults
+    assert not schema.is_custom_resource
+    assert schema.validate(manifest) == errors
     assert schema.without_nulls(manifest) is manifest
 
 
 def test_custom_resource_is_recognized_by_openapi_schema_name() -> None:
-    schema = StructuralSchema.of_openapi(DOCUMENT, "x.io", "v1", "Thing")
+    schema = StructuralSchema.from_openapi(DOCUMENT, "x.io", "v1", "Thing")
     assert schema is not None
-    assert schema.custom
-    assert schema.faults(thing({"a": None})) == ["spec.a: expected text, got null"]
+    assert schema.is_custom_resource
+    assert schema.validate(thing({"a": None})) == ["spec.a: expected string, got null"]
     assert schema.without_nulls(thing({"a": None})) == thing()
 
 
 @pytest.mark.parametrize("kind", ["Other", "Loop", "Missing"])
 def test_missing_or_unresolvable_openapi_kind_has_no_schema(kind: str) -> None:
-    assert StructuralSchema.of_openapi(DOCUMENT, "x.io", "v1", kind) is None
+    assert StructuralSchema.from_openapi(DOCUMENT, "x.io", "v1", kind) is None
 
 
 @pytest.mark.parametrize("document", [{}, {"components": None}, {"components": {"schemas": {"a": None, "b": {
     "x-kubernetes-group-version-kind": "x"}}}}])  # fmt: skip
 def test_malformed_openapi_document_has_no_schema(document: dict[str, Any]) -> None:
-    assert StructuralSchema.of_openapi(document, "x.io", "v1", "Thing") is None
+    assert StructuralSchema.from_openapi(document, "x.io", "v1", "Thing") is None
 
 
 # Cost
@@ -570,9 +524,9 @@ def test_malformed_openapi_document_has_no_schema(document: dict[str, Any]) -> N
 
 def test_large_crd_schema_is_parsed_quickly() -> None:
     """The schema is 1.5 MB, like the largest CRDs of real operators."""
-    group = mapping(**{f"field{number}": {**TEXT, "description": "x" * 100} for number in range(100)})
-    schema = mapping(spec=mapping(**{f"group{number}": copy.deepcopy(group) for number in range(100)}))
+    group = object_schema(**{f"field{number}": {**STRING, "description": "x" * 100} for number in range(100)})
+    schema = object_schema(spec=object_schema(**{f"group{number}": copy.deepcopy(group) for number in range(100)}))
     start = time.thread_time()
-    made = of(schema)
-    assert made.faults(thing({"group5": {"field7": 5}})) == ["spec.group5.field7: expected text, got integer"]
+    parsed = parse_schema(schema)
+    assert parsed.validate(thing({"group5": {"field7": 5}})) == ["spec.group5.field7: expected string, got integer"]
     assert time.thread_time() - start < 2

@@ -1,42 +1,45 @@
-"""Decide which cluster facts affect a render."""
+"""Tests for deciding which capabilities affect a render."""
 
 from __future__ import annotations
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import Asked, ClusterFacts
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.analysis import (
+    Capabilities,
+    CapabilityUsage,
+)
 
-BEFORE = ClusterFacts("v1", frozenset({"apps/v1", "policy/v1"}))
-AFTER = ClusterFacts("v1", frozenset({"apps/v1", "policy/v1", "own.io/v1", "own.io/v1/Thing"}), upgrade=True)
-OTHER = ClusterFacts("v1", frozenset({"apps/v1", "other.io/v1"}))
+BEFORE = Capabilities("v1", frozenset({"apps/v1", "policy/v1"}))
+AFTER = Capabilities("v1", frozenset({"apps/v1", "policy/v1", "own.io/v1", "own.io/v1/Thing"}), is_upgrade=True)
+OTHER = Capabilities("v1", frozenset({"apps/v1", "other.io/v1"}))
 OWN = ("own.io/v1", "own.io/v1/Thing")
 
 
 @pytest.mark.parametrize(
-    ("asked", "one", "two", "same"),
+    ("usage", "first", "second", "same"),
     [
-        (Asked(), BEFORE, AFTER, True),
-        (Asked(), BEFORE, OTHER, True),
-        (Asked(upgrade=True), BEFORE, AFTER, False),
-        (Asked(("policy/v1",)), BEFORE, AFTER, True),
-        (Asked(("policy/v1",)), BEFORE, OTHER, False),
-        (Asked(("own.io/v1",)), BEFORE, AFTER, False),
-        (Asked(None), BEFORE, OTHER, False),
+        (CapabilityUsage(), BEFORE, AFTER, True),
+        (CapabilityUsage(), BEFORE, OTHER, True),
+        (CapabilityUsage(uses_is_upgrade=True), BEFORE, AFTER, False),
+        (CapabilityUsage(("policy/v1",)), BEFORE, AFTER, True),
+        (CapabilityUsage(("policy/v1",)), BEFORE, OTHER, False),
+        (CapabilityUsage(("own.io/v1",)), BEFORE, AFTER, False),
+        (CapabilityUsage(None), BEFORE, OTHER, False),
         # The chart's own CRDs exist after the first sync, and count as installed before it.
-        (Asked(None, brings=OWN), BEFORE, AFTER, True),
-        (Asked(("own.io/v1",), brings=OWN), BEFORE, AFTER, True),
+        (CapabilityUsage(None, provided_api_versions=OWN), BEFORE, AFTER, True),
+        (CapabilityUsage(("own.io/v1",), provided_api_versions=OWN), BEFORE, AFTER, True),
     ],
 )
-def test_only_facts_used_by_chart_distinguish_clusters(
-    asked: Asked, one: ClusterFacts, two: ClusterFacts, same: bool
+def test_only_capabilities_used_by_chart_distinguish_clusters(
+    usage: CapabilityUsage, first: Capabilities, second: Capabilities, same: bool
 ) -> None:
-    assert (asked.answers(one) == asked.answers(two)) is same
+    assert (usage.evaluate(first) == usage.evaluate(second)) is same
 
 
-def test_used_facts_are_sorted_json() -> None:
-    cluster = BEFORE.with_kinds(OWN)
-    assert Asked(None, upgrade=True).answers(cluster) == {
+def test_used_capabilities_are_sorted_json() -> None:
+    cluster = BEFORE.with_api_versions(OWN)
+    assert CapabilityUsage(None, uses_is_upgrade=True).evaluate(cluster) == {
         "apiVersions": ["apps/v1", "own.io/v1", "own.io/v1/Thing", "policy/v1"],
         "upgrade": False,
     }
-    assert Asked().answers(cluster) == {"apiVersions": [], "upgrade": None}
+    assert CapabilityUsage().evaluate(cluster) == {"apiVersions": [], "upgrade": None}

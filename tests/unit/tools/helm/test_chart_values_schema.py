@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.chart import (
+    has_external_refs,
     is_values_schema,
-    leads_elsewhere,
 )
 
 META = "http://json-schema.org/draft-07/schema#"
-OUTSIDE = [
+EXTERNAL = [
     "https://charts.example.com/x.json#/a",
     "http://127.0.0.1/x",
     "https://json-schema.org.example.com/x",
@@ -32,24 +32,28 @@ OUTSIDE = [
 
 
 @pytest.mark.parametrize(
-    ("value", "elsewhere"),
-    [*((one, True) for one in OUTSIDE), *((one, False) for one in (META, "#", "#/a/b", "#anchor"))],
+    ("value", "is_external"),
+    [*((url, True) for url in EXTERNAL), *((url, False) for url in (META, "#", "#/a/b", "#anchor"))],
 )
-def test_detects_external_schema_references(value: str, elsewhere: bool) -> None:
+def test_detects_external_schema_references(value: str, is_external: bool) -> None:
     for key in ("$ref", "$dynamicRef", "$recursiveRef"):
-        assert leads_elsewhere(json.dumps({"properties": {"a": [{"items": {key: value}}]}})) is elsewhere
+        assert has_external_refs(json.dumps({"properties": {"a": [{"items": {key: value}}]}})) is is_external
 
 
 @pytest.mark.parametrize(
-    ("value", "elsewhere"),
-    [*((one, True) for one in (*OUTSIDE, "#")), (META, False), ("https://json-schema.org/draft/2020-12/schema", False)],
+    ("value", "is_external"),
+    [
+        *((url, True) for url in (*EXTERNAL, "#")),
+        (META, False),
+        ("https://json-schema.org/draft/2020-12/schema", False),
+    ],
 )
-def test_only_json_schema_org_is_allowed_as_meta_schema(value: str, elsewhere: bool) -> None:
-    assert leads_elsewhere(json.dumps({"$schema": META, "properties": {"a": {"$schema": value}}})) is elsewhere
+def test_only_json_schema_org_is_allowed_as_meta_schema(value: str, is_external: bool) -> None:
+    assert has_external_refs(json.dumps({"$schema": META, "properties": {"a": {"$schema": value}}})) is is_external
 
 
 @pytest.mark.parametrize(
-    ("schema", "elsewhere"),
+    ("schema", "is_external"),
     [
         ({}, False),
         ({"$id": "https://charts.example.com/x", "$ref": "#/a"}, False),
@@ -57,8 +61,8 @@ def test_only_json_schema_org_is_allowed_as_meta_schema(value: str, elsewhere: b
         ({"description": "see https://charts.example.com"}, False),
     ],
 )
-def test_ids_descriptions_and_property_names_are_not_references(schema: Any, elsewhere: bool) -> None:
-    assert leads_elsewhere(json.dumps(schema)) is elsewhere
+def test_ids_descriptions_and_property_names_are_not_references(schema: Any, is_external: bool) -> None:
+    assert has_external_refs(json.dumps(schema)) is is_external
 
 
 @pytest.mark.parametrize(
@@ -75,11 +79,11 @@ def test_ids_descriptions_and_property_names_are_not_references(schema: Any, els
     ],
 )
 def test_ambiguous_or_invalid_schema_counts_as_external(text: str) -> None:
-    assert leads_elsewhere(text)
+    assert has_external_refs(text)
 
 
 @pytest.mark.parametrize(
-    ("path", "found"),
+    ("path", "expected"),
     [
         ("c/values.schema.json", True),
         ("values.schema.json", True),
@@ -87,5 +91,5 @@ def test_ambiguous_or_invalid_schema_counts_as_external(text: str) -> None:
         ("c/my-values.schema.json", False),
     ],
 )
-def test_recognizes_values_schema_by_file_name(path: str, found: bool) -> None:
-    assert is_values_schema(path) is found
+def test_recognizes_values_schema_by_file_name(path: str, expected: bool) -> None:
+    assert is_values_schema(path) is expected

@@ -1,15 +1,15 @@
-"""Split ``helm template`` output into documents and find their templates. Samples are from Helm 4.3.1."""
+"""Tests for parsing the output of `helm template`. The samples are from Helm 4.3.1."""
 
 from __future__ import annotations
 
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import DocumentError
-from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.output import read_helm_output
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.helm.output import parse_helm_output
 
 
 def sources(text: str) -> list[tuple[str, str]]:
-    return [(item.manifest["kind"], item.source) for item in read_helm_output(text, "web-1.2.3")[0]]
+    return [(item.manifest["kind"], item.source) for item in parse_helm_output(text, "web-1.2.3")[0]]
 
 
 def test_each_document_is_attributed_to_its_template() -> None:
@@ -43,7 +43,7 @@ def test_source_comment_applies_to_following_documents() -> None:
 
 @pytest.mark.parametrize("text", ["", "\n", "---\n# Source: web/templates/a.yaml\n# nothing\n"])
 def test_empty_helm_output_has_no_documents(text: str) -> None:
-    assert read_helm_output(text, "web-1.2.3") == ([], [])
+    assert parse_helm_output(text, "web-1.2.3") == ([], [])
 
 
 def test_document_without_source_comment_is_attributed_to_chart() -> None:
@@ -52,13 +52,13 @@ def test_document_without_source_comment_is_attributed_to_chart() -> None:
 
 def test_helm_output_uses_kubernetes_yaml_rules() -> None:
     text = "---\n# Source: web/templates/a.yaml\nkind: A\nmode: 0755\nyes: 1e3\n"
-    ((item,), _) = read_helm_output(text, "web-1.2.3")
+    ((item,), _) = parse_helm_output(text, "web-1.2.3")
     assert item.manifest == {"kind": "A", "mode": 493, "true": 1000}
 
 
 def test_parse_error_names_template_and_rendered_line() -> None:
     with pytest.raises(DocumentError) as caught:
-        read_helm_output("---\n# Source: web/templates/a.yaml\nkind: A\na: .inf\n", "web-1.2.3")
+        parse_helm_output("---\n# Source: web/templates/a.yaml\nkind: A\na: .inf\n", "web-1.2.3")
     assert caught.value.subject == "rendered web/templates/a.yaml:2"
 
 
@@ -70,7 +70,7 @@ def test_duplicate_key_in_helm_output_uses_last_value_and_warns() -> None:
         "---\n# Source: web/templates/b.yaml\nkind: B\n---\n# Source: web/templates/b.yaml\nkind: C\nkind: D\n"
         '---\n# Source: web/templates/c.json\n{"kind": "E", "list": [{"y": 1, "y": 2}]}\n'
     )
-    documents, warnings = read_helm_output(text, "web-1.2.3")
+    documents, warnings = parse_helm_output(text, "web-1.2.3")
     assert [item.manifest for item in documents] == [
         {"kind": "A", "metadata": {"labels": {"x": "one"}}, "data": {"k": "open"}},
         {"kind": "B"},
@@ -78,20 +78,20 @@ def test_duplicate_key_in_helm_output_uses_last_value_and_warns() -> None:
         {"kind": "E", "list": [{"y": 2}]},
     ]
     assert warnings == [
-        "web/templates/a.yaml: the key metadata.labels.x stands twice, and its last value is taken",
-        "web/templates/a.yaml: the key data.k stands twice, and its last value is taken",
-        "web/templates/b.yaml, document 2: the key kind stands twice, and its last value is taken",
-        "web/templates/c.json: the key list[0].y stands twice, and its last value is taken",
+        'web/templates/a.yaml: duplicate key "metadata.labels.x"; the last value is used',
+        'web/templates/a.yaml: duplicate key "data.k"; the last value is used',
+        'web/templates/b.yaml, document 2: duplicate key "kind"; the last value is used',
+        'web/templates/c.json: duplicate key "list[0].y"; the last value is used',
     ]
 
 
 def test_duplicate_key_warnings_are_capped_and_counted() -> None:
     text = "---\n# Source: web/templates/a.yaml\n" + "".join(f"k{number}: 1\nk{number}: 2\n" for number in range(50))
-    _, warnings = read_helm_output(text, "web-1.2.3")
+    _, warnings = parse_helm_output(text, "web-1.2.3")
     assert len(warnings) == 21
     assert warnings[19:] == [
-        "web/templates/a.yaml: the key k19 stands twice, and its last value is taken",
-        "web-1.2.3: 30 more warnings of this kind",
+        'web/templates/a.yaml: duplicate key "k19"; the last value is used',
+        "web-1.2.3: 30 more warnings",
     ]
 
 
@@ -109,11 +109,11 @@ def test_duplicate_key_warnings_are_capped_and_counted() -> None:
 )
 @pytest.mark.case("B16")
 def test_documents_are_split_where_helm_splits_them(text: str, kinds: str, warned: bool) -> None:
-    documents, warnings = read_helm_output(text, "w")
+    documents, warnings = parse_helm_output(text, "w")
     assert "".join(item.manifest["kind"] for item in documents) == kinds
     assert (
         warnings
-        == ["w/templates/a.yaml: what follows the line ... is left out, as by Helm; separate it by ---"] * warned
+        == ['w/templates/a.yaml: Helm ignores the content after "..."; use "---" to separate documents'] * warned
     )
 
 
@@ -121,14 +121,14 @@ def test_documents_are_split_where_helm_splits_them(text: str, kinds: str, warne
 def test_separators_inside_block_scalar_are_preserved() -> None:
     block = "---\n-----BEGIN X-----\n...\n# ---\n"
     indented = "".join(f"    {line}\n" for line in block.splitlines())
-    ((item,), _) = read_helm_output(f"---\n# Source: w/templates/a.yaml\ndata:\n  a: |\n{indented}", "w")
+    ((item,), _) = parse_helm_output(f"---\n# Source: w/templates/a.yaml\ndata:\n  a: |\n{indented}", "w")
     assert item.manifest["data"]["a"] == block
 
 
 @pytest.mark.case("B17")
 def test_non_object_documents_are_kept_for_validation() -> None:
     text = "---\n# Source: w/crds/a.yaml\nThank you\n---\n{}\n---\nnull\n---\n# nothing\n"
-    documents, _ = read_helm_output(text, "w")
+    documents, _ = parse_helm_output(text, "w")
     assert [(item.manifest, item.source) for item in documents] == [
         ("Thank you", "w/crds/a.yaml, document 1"),
         ({}, "w/crds/a.yaml, document 2"),

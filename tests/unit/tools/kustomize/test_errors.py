@@ -7,20 +7,34 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.kustomize.errors import (
-    build_error,
-    patch_error,
-    warnings_of,
+    parse_build_error,
+    parse_kustomize_warnings,
+    parse_patch_error,
 )
-from tests.support.ending import that_ends
+from tests.support.ending import assert_terminates
 
 SECRET = "s3cret"
 
 
-def test_invalid_utf8_error_omits_env_file_line() -> None:
-    text = "Error: loading KV pairs: env source files: [e]: line [65 61] has invalid utf8 bytes : A=s3cret"
-    assert str(build_error(text, Path("/r"), "over")) == (
-        "over: envs: e: a line is not UTF-8 text. Give the file under files."
-    )
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("loading KV pairs: env source files: [e]: line [65 61] has invalid utf8 bytes : A=s3cret",
+         "loading KV pairs: env source files: [e]: line … has invalid utf8 bytes : …"),
+        ("with config: `\npatch: a `s3cret` b\n`: failed", "with config: …: failed"),
+        ("unable to parse SM or JSON patch from [a: s3cret\nb: s3cret]", "unable to parse SM or JSON patch from …"),
+        ("must specify a target for patch [{value: s3cret}]", "must specify a target for patch …"),
+        ("found multiple possible referrals: a, b\n--- possible referral 0:\ndata:\n  a: s3cret",
+         "found multiple possible referrals: a, b"),
+        ("yaml: unknown anchor 's3cret' referenced", "yaml: unknown anchor …"),
+        ("failed to run 'git fetch https://u:s3cret@x.io/a?t=s3cret': lstat /r/https:/u:s3cret@x.io",
+         "failed to run 'git fetch https://x.io/a?…': lstat https:/x.io"),
+        (r'accumulateDirectory: "with config: `\npatch: s3cret\n`: from [patch: \"s3cret\"]"',
+         "with config: …: from [patch: …]"),
+    ],
+)  # fmt: skip
+def test_redacts_data_in_upstream_message(text: str, expected: str) -> None:
+    assert parse_build_error(f"Error: {text}", Path("/r"), "over").message == expected
 
 
 @pytest.mark.parametrize(
@@ -36,7 +50,7 @@ def test_invalid_utf8_error_omits_env_file_line() -> None:
     ],
 )
 def test_unknown_error_omits_quoted_text(text: str) -> None:
-    message = str(build_error(text, Path("/r"), "over"))
+    message = str(parse_build_error(text, Path("/r"), "over"))
     assert SECRET not in message
     assert message.startswith("over: new")
     assert "\n" not in message
@@ -70,28 +84,32 @@ LONG = 1_000_000
         ("", "updating name reference in 'a' field of '"),
         ("", "found 'a"),
         ("testing value ", "a"),
+        ("", "with config: `"),
+        ("", 'accumulateDirectory: "'),
+        ("", "line ["),
+        ("", "map["),
+        ("", ":/"),
     ],
 )
 def test_parses_pathological_kustomize_stderr_without_hanging(start: str, repeated: str) -> None:
     text = start + repeated * (LONG // len(repeated))
-    with that_ends():
-        build_error(f"Error: {text}", Path("/r"), "over")
-        patch_error(f"Error: {text}", Path("/r"), "patches[0]")
+    with assert_terminates():
+        parse_build_error(f"Error: {text}", Path("/r"), "over")
+        parse_patch_error(f"Error: {text}", Path("/r"))
 
 
 @pytest.mark.parametrize(
-    ("text", "patch", "message"),
+    ("text", "message"),
     [
-        ("Error: new", "patches[1]", "patches[1]: new. Correct the patch."),
-        ("Error: new", "", "new. Correct the source."),
-        ("panic: /r/x\n\ngoroutine 1 [running]", "patches[1]", "patches[1]: kustomize crashed. Correct the patch."),
-        ('Error: map[string]interface {}{"a":"s3cret", "b":5}: yaml: no', "", "kustomize crashed. Correct the source."),
-        ("Error: patches: /r/patch-0 is not there", "patches[0]",
-         "patches[0]: patch-0 is not there. Correct the patch."),
+        ("Error: new", "new"),
+        ("panic: /r/x\n\ngoroutine 1 [running]", "panic: …"),
+        ('Error: map[string]interface {}{"a":"s3cret", "b":5}: yaml: no', "…: yaml: no"),
+        ("Error: /r/patches[0] is not there", "patches[0] is not there"),
     ],
-)  # fmt: skip
-def test_patch_error_names_patch_and_omits_data(text: str, patch: str, message: str) -> None:
-    assert str(patch_error(text, Path("/r"), patch)) == message
+)
+def test_patch_error_names_patches_field_and_omits_data(text: str, message: str) -> None:
+    error = parse_patch_error(text, Path("/r"))
+    assert (error.field, error.message) == ("patches", message)
 
 
 OUT_OF_MEMORY = [
@@ -104,16 +122,16 @@ OUT_OF_MEMORY = [
 
 @pytest.mark.parametrize("text", OUT_OF_MEMORY)
 def test_reports_kustomize_out_of_memory_without_stack_dump(text: str) -> None:
-    assert str(patch_error(text, Path("/r"), "patches[0]")) == (
-        "patches[0]: kustomize needs too much memory. Look for operations that copy what others copied."
+    assert str(parse_patch_error(text, Path("/r"))) == (
+        "patches: kustomize ran out of memory. Check for repeated copy operations and nested YAML aliases."
     )
-    assert str(build_error(text, Path("/r"), "over")) == (
-        "over: kustomize needs too much memory. Look for what repeats itself in the source."
+    assert str(parse_build_error(text, Path("/r"), "over")) == (
+        "over: kustomize ran out of memory. Check for nested YAML aliases."
     )
 
 
 def test_truncates_long_build_error() -> None:
-    assert len(build_error("Error: " + "word " * 500, Path("/r"), "over").message) == 301
+    assert len(parse_build_error("Error: " + "word " * 500, Path("/r"), "over").message) == 600
 
 
 def test_extracts_distinct_warnings_from_kustomize_stderr() -> None:
@@ -122,4 +140,4 @@ def test_extracts_distinct_warnings_from_kustomize_stderr() -> None:
         "# Warning: 'bases' is deprecated. Please use 'resources' instead. Run 'kustomize edit fix' to update.\n"
         "noise\n"
     )
-    assert warnings_of(text, "web") == ["web: 'bases' is deprecated. Please use 'resources' instead"]
+    assert parse_kustomize_warnings(text, "web") == ["web: 'bases' is deprecated. Please use 'resources' instead"]

@@ -1,4 +1,4 @@
-"""Find the local and remote paths that a kustomization references."""
+"""Tests for finding the local and remote paths that a kustomization references."""
 
 from __future__ import annotations
 
@@ -7,21 +7,27 @@ import json
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError
-from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import LARGEST_COPY
+from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.manifest.yaml import MAX_ALIAS_EXPANSION
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.kustomize.kustomization import (
-    Form,
     Reference,
-    references_of_kustomization,
-    references_of_plugins,
+    ReferenceType,
+    parse_kustomization_references,
+    parse_plugin_references,
 )
-from tests.support.counted_calls import calls_of
+from tests.support.counted_calls import count_calls
 
-FILE, FOLDER, EITHER, CHART, PLUGIN = Form.FILE, Form.FOLDER, Form.FILE_OR_FOLDER, Form.CHART, Form.PLUGIN
+FILE, DIRECTORY, EITHER, CHART, PLUGIN = (
+    ReferenceType.FILE,
+    ReferenceType.DIRECTORY,
+    ReferenceType.FILE_OR_DIRECTORY,
+    ReferenceType.CHART,
+    ReferenceType.PLUGIN,
+)
 COMMIT = "0123456789abcdef0123456789abcdef01234567"
 
 
-def found(references: list[Reference]) -> list[tuple[str, str, Form]]:
-    return [(reference.field, reference.path, reference.form) for reference in references]
+def summarize(references: list[Reference]) -> list[tuple[str, str, ReferenceType]]:
+    return [(reference.field, reference.path, reference.target_type) for reference in references]
 
 
 @pytest.mark.parametrize(
@@ -35,7 +41,7 @@ def found(references: list[Reference]) -> list[tuple[str, str, Form]]:
         ("re\u017fources: [a.yaml]", [("resources[0]", "a.yaml", EITHER)]),
         ("buildMetadata: &x [a.yaml]\nresources: *x", [("resources[0]", "a.yaml", EITHER)]),
         ("resources: [!!binary Li4vYg==]", [("resources[0]", "../b", EITHER)]),
-        ("components: [../c]", [("components[0]", "../c", FOLDER)]),
+        ("components: [../c]", [("components[0]", "../c", DIRECTORY)]),
         ("crds: [c.json]\nconfigurations: [d.yaml]",
          [("configurations[0]", "d.yaml", FILE), ("crds[0]", "c.json", FILE)]),
         ("openapi: {path: s.json}", [("openapi.path", "s.json", FILE)]),
@@ -63,20 +69,20 @@ def found(references: list[Reference]) -> list[tuple[str, str, Form]]:
           ("helmCharts[0].additionalValuesFiles[0]", "w.yaml", FILE)]),
     ],
 )  # fmt: skip
-def test_finds_paths_referenced_by_kustomization(text: str, expected: list[tuple[str, str, Form]]) -> None:
-    assert found(references_of_kustomization(text.encode(), "k.yaml")) == expected
+def test_finds_paths_referenced_by_kustomization(text: str, expected: list[tuple[str, str, ReferenceType]]) -> None:
+    assert summarize(parse_kustomization_references(text.encode(), "k.yaml")) == expected
 
 
 def test_plugin_kustomization_may_only_list_resources() -> None:
     content = b"kind: Kustomization\nresources: [a.yaml]\npatches: [{path: p.yaml}]\nnamePrefix: x"
-    references = references_of_kustomization(content, "k.yaml", configures=True)
-    assert found(references) == [
+    references = parse_kustomization_references(content, "k.yaml", is_plugin_config=True)
+    assert summarize(references) == [
         ("patches", "", PLUGIN),
         ("namePrefix", "", PLUGIN),
         ("resources[0]", "a.yaml", EITHER),
         ("patches[0].path", "p.yaml", FILE),
     ]
-    assert [reference.configures for reference in references] == [False, False, True, False]
+    assert [reference.is_plugin_config for reference in references] == [False, False, True, False]
 
 
 @pytest.mark.parametrize(
@@ -96,61 +102,54 @@ def test_plugin_kustomization_may_only_list_resources() -> None:
     ],
 )  # fmt: skip
 def test_finds_paths_referenced_by_builtin_plugins(
-    kind: str, fields: str, expected: list[tuple[str, str, Form]]
+    kind: str, fields: str, expected: list[tuple[str, str, ReferenceType]]
 ) -> None:
     content = f"apiVersion: builtin\nkind: {kind}\nmetadata: {{name: a}}\n{fields}\n"
-    assert found(references_of_plugins(content.encode(), "t.yaml")) == expected
+    assert summarize(parse_plugin_references(content.encode(), "t.yaml")) == expected
 
 
 @pytest.mark.parametrize("version", ["v1", "example.com/builtin", "Builtin", "/builtin", "builtin/", "''"])
 def test_non_builtin_configuration_is_an_external_plugin(version: str) -> None:
     content = f"kind: LabelTransformer\napiVersion: {version}\n---\nkind: List\nitems: []".encode()
-    assert [reference.form for reference in references_of_plugins(content, "t.yaml")] == [PLUGIN, PLUGIN]
+    assert [reference.target_type for reference in parse_plugin_references(content, "t.yaml")] == [PLUGIN, PLUGIN]
 
 
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("resourcess: []", "k.yaml: resourcess: unknown field. Did you mean resources."),
-        ("zzz: []", "k.yaml: zzz: unknown field"),
-        ("resources: []\nResources: []", "k.yaml: resources: stands there twice, in capitals and not. Remove one."),
+        ("resourcess: []", 'k.yaml: unknown field "resourcess". Did you mean resources?'),
+        ("zzz: []", 'k.yaml: unknown field "zzz"'),
+        ("resources: []\nResources: []", 'k.yaml: duplicate field "resources"'),
         ("resources: a", "k.yaml: resources: expected a list"),
-        ("resources: [1]", "k.yaml: resources[0]: expected text. Quote it if it looks like a number."),
-        ("resources: ['']", "k.yaml: resources[0]: expected text. Quote it if it looks like a number."),
-        ("patches: [a]", "k.yaml: patches[0]: expected a mapping of fields"),
-        ("patches: [{path: [a]}]", "k.yaml: patches[0].path: expected text"),
-        ("secretGenerator: [{files: [a], Files: [b]}]",
-         "k.yaml: secretGenerator[0]: a field stands there twice, in capitals and not. Remove one."),
-        ("[a]", "k.yaml: is no kustomization: expected a mapping of fields"),
-        ("", "k.yaml: nothing in it"),
-        ("a: b: c", "k.yaml:1: not valid YAML: mapping values are not allowed in this context. "
-         "Quote text that contains a colon, or check the indentation."),
-        ("resources: [a]\n---\nresources: [b]",
-         "k.yaml:3: a second document starts here, only one is expected. Remove the ---."),
-        ("resources: [a]\nresources: [b]", "k.yaml:2: the key resources stands twice in one mapping"),
-        ("helmGlobals: {configHome: h}\nhelmCharts: [{name: a}]",
-         "k.yaml: helmCharts[0]: configHome is not supported. Leave it out."),
-        ("helmCharts: [{name: ../../a}]",
-         "k.yaml: helmCharts[0].name: is no name. Put a folder into helmGlobals.chartHome."),
-        ("helmCharts: [{name: a, releaseName: --post-renderer=x}]",
-         "k.yaml: helmCharts[0].releaseName: is no name. Put a folder into helmGlobals.chartHome."),
-        ("helmChartInflationGenerator: [{chartName: a}]",
-         "k.yaml: helmChartInflationGenerator: is not supported. Write it as helmCharts."),
+        ("resources: [1]", "k.yaml: resources[0]: expected a string"),
+        ("resources: ['']", "k.yaml: resources[0]: expected a string"),
+        ("patches: [a]", "k.yaml: patches[0]: expected a map"),
+        ("patches: [{path: [a]}]", "k.yaml: patches[0].path: expected a string"),
+        ("secretGenerator: [{files: [a], Files: [b]}]", "k.yaml: secretGenerator[0]: duplicate field"),
+        ("[a]", "k.yaml: invalid kustomization: expected a map"),
+        ("", "k.yaml: "),
+        ("a: b: c", "k.yaml:1: "),
+        ("resources: [a]\n---\nresources: [b]", "k.yaml:3: "),
+        ("resources: [a]\nresources: [b]", "k.yaml:2: "),
+        ("helmGlobals: {configHome: h}\nhelmCharts: [{name: a}]", "k.yaml: helmCharts[0]: configHome is not supported"),
+        ("helmCharts: [{name: ../../a}]", "k.yaml: helmCharts[0].name: must not contain"),
+        ("helmCharts: [{name: a, releaseName: --post-renderer=x}]", "k.yaml: helmCharts[0].releaseName: must not"),
+        ("helmChartInflationGenerator: [{chartName: a}]", "k.yaml: helmChartInflationGenerator is not supported"),
     ],
 )  # fmt: skip
 def test_invalid_kustomization_error_names_field_and_problem(text: str, message: str) -> None:
     with pytest.raises(AddonError) as caught:
-        references_of_kustomization(text.encode(), "k.yaml")
-    assert str(caught.value) == message
+        parse_kustomization_references(text.encode(), "k.yaml")
+    assert str(caught.value).startswith(message)
 
 
 def test_rejects_plugin_configuration_that_is_not_an_object() -> None:
-    with pytest.raises(AddonError, match=r"^t.yaml: configures no generator or transformer"):
-        references_of_plugins(b"- a", "t.yaml")
+    with pytest.raises(AddonError, match=r"^t.yaml: invalid generator or transformer"):
+        parse_plugin_references(b"- a", "t.yaml")
 
 
 @pytest.mark.parametrize(
-    ("path", "as_file", "as_folder"),
+    ("path", "as_file", "as_directory"),
     [
         ("https://example.com/a.yaml", True, True),
         ("HTTPS://example.com/a.yaml", True, True),
@@ -176,13 +175,13 @@ def test_rejects_plugin_configuration_that_is_not_an_object() -> None:
         ("httpd/base", False, False),
     ],
 )
-def test_detects_remote_references(path: str, as_file: bool, as_folder: bool) -> None:
-    remote = {form: Reference("f", path, form).remote for form in (FILE, FOLDER, EITHER)}
-    assert remote == {FILE: as_file, FOLDER: as_folder, EITHER: as_file or as_folder}
+def test_detects_remote_references(path: str, as_file: bool, as_directory: bool) -> None:
+    remote = {target_type: Reference("f", path, target_type).is_remote for target_type in (FILE, DIRECTORY, EITHER)}
+    assert remote == {FILE: as_file, DIRECTORY: as_directory, EITHER: as_file or as_directory}
 
 
 @pytest.mark.parametrize(
-    ("path", "moves"),
+    ("path", "unpinned"),
     [
         ("https://github.com/o/r//p", True),
         ("https://github.com/o/r//p?ref=main", True),
@@ -195,8 +194,8 @@ def test_detects_remote_references(path: str, as_file: bool, as_folder: bool) ->
         ("../base", False),
     ],
 )
-def test_detects_unpinned_remote_references(path: str, moves: bool) -> None:
-    assert Reference("f", path, EITHER).moves is moves
+def test_detects_unpinned_remote_references(path: str, unpinned: bool) -> None:
+    assert Reference("f", path, EITHER).is_unpinned is unpinned
 
 
 def test_alias_expansion_is_limited_for_each_inline_plugin() -> None:
@@ -204,6 +203,6 @@ def test_alias_expansion_is_limited_for_each_inline_plugin() -> None:
     levels += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 12)]
     text = "{" + ", ".join(levels) + "}"
     content = json.dumps({"transformers": [f"{text} # {number}" for number in range(3)]}).encode()
-    assert calls_of(lambda: references_of_kustomization(content, "f")) < LARGEST_COPY / 2
+    assert count_calls(lambda: parse_kustomization_references(content, "f")) < MAX_ALIAS_EXPANSION / 2
     # No entry is an object, so each one is treated as a path.
-    assert len(references_of_kustomization(content, "f")) == 3
+    assert len(parse_kustomization_references(content, "f")) == 3

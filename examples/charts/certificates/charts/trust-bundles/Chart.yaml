@@ -1,7 +1,7 @@
 ---
 apiVersion: v2
 name: trust-bundles
-description: Copies the certificates of authorities into namespaces that ask for them
+description: Copies CA certificates into labeled namespaces
 type: application
 version: 0.4.1
 appVersion: 0.4.1

@@ -6,7 +6,7 @@ image:
 # Namespaces with this label get a ConfigMap with the bundle.
 namespaceLabel: certificates.example.com/trust
 
-# Authorities in PEM, by file name.
+# CA certificates in PEM format, by file name.
 authorities: {}
 
 resources:

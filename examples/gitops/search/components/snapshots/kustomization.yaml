@@ -1,5 +1,5 @@
 ---
-# Nightly snapshots of the indices. A component, because not every cluster has a place for them.
+# Nightly index snapshots. This is a component because not every cluster has snapshot storage.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -17,7 +17,7 @@ replicas:
   - name: gateway
     count: 2
 configMapGenerator:
-  # Adds a file to the base's; the name of the ConfigMap, and with it the pods, follow every change.
+  # Add a file to the base's ConfigMap. Each change renames the ConfigMap, which restarts the pods.
   - name: config
     behavior: merge
     files:
@@ -25,12 +25,12 @@ configMapGenerator:
 secretGenerator:
   - name: credentials
     envs:
-      # Placeholders. A real repository keeps such values encrypted or outside of git.
+      # Placeholders. Do not commit real credentials.
       - credentials.env
 patches:
   - path: node.yaml
 replacements:
-  # Text is no reference that the prefix would follow.
+  # kustomize does not apply namePrefix to a Service name in an environment variable.
   - source:
       kind: Service
       name: node-headless

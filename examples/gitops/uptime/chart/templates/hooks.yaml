@@ -1,5 +1,5 @@
 ---
-# Runs before each upgrade, which it stops when it fails.
+# Runs before each upgrade. If it fails, the upgrade stops.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -16,7 +16,7 @@ spec:
           image: {{ include "uptime.image" . }}
           args: [silence, --for=5m, "--server=http://{{ .Release.Name }}"]
 ---
-# Runs only when somebody asks for it, with the playbook rendimiento.addons.tests.
+# Runs only in the rendimiento.addons.tests playbook.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -9,7 +9,7 @@ metadata:
 spec:
   ingressClassName: {{ .Values.ingress.className }}
   rules:
-    - host: {{ required "ingress.host is needed when ingress.enabled is true" .Values.ingress.host }}
+    - host: {{ required "ingress.host is required when ingress.enabled is true" .Values.ingress.host }}
       http:
         paths:
           - path: /
