@@ -23,7 +23,7 @@ unexport ANSIBLE_COLLECTIONS_PATH PYTHONPATH PYTHONHOME
 # Container images often set this variable, which makes every ansible-playbook run recompile its Python modules.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help setup binaries demo demo-down test test-unit test-long test-versions coverage mutations lint format docs build clean
+.PHONY: help setup binaries demo demo-down test test-unit test-long test-versions coverage mutations check-catalog lint format docs build clean
 
 help:
 	@echo "demo           run the main workflow on a local Kubernetes control plane in .local/demo"
@@ -34,6 +34,7 @@ help:
 	@echo "test-versions  run the smoke tests with older Kubernetes and Helm, and the newest Python and ansible-core"
 	@echo "coverage       measure the branch coverage of test and test-long together"
 	@echo "mutations      check that the tests detect deliberate bugs in prune filters, gates and redaction"
+	@echo "check-catalog  download the chart of each catalog entry, and check the entry against it"
 	@echo "lint           run ruff, mypy, import-linter, yamllint, ansible-lint and the changelog check"
 	@echo "format         format the Python files"
 	@echo "docs           update the generated tables in docs/reference"
@@ -123,12 +124,16 @@ coverage: $(VENV)/.dev binaries
 mutations: $(VENV)/.test binaries
 	@$(PY) -m tests.mutations $(ONLY)
 
+check-catalog: binaries
+	@helm=$$($(PY) -m local_cluster binaries | sed -n 's/^helm=//p'); \
+	PATH="$${helm%/*}:$$PATH" PYTHONPATH=collections $(PY) scripts/check_catalog.py $(ARGS)
+
 lint: $(VENV)/.dev
 	@$(PY) -m ruff check --quiet --output-format concise .
 	@$(PY) -m ruff format --quiet --check --output-format concise .
 	@$(PY) -m mypy --no-error-summary $(LINK)/plugins tests local_cluster examples scripts
 	@report=$$(PYTHONPATH=plugins lint-imports --no-cache) || { echo "$$report"; exit 1; }
-	@$(PY) -m yamllint --strict examples changelogs galaxy.yml
+	@$(PY) -m yamllint --strict catalog examples changelogs galaxy.yml
 	@ansible-lint --profile production --offline -q
 	@antsibull-changelog lint
 	@echo "lint: clean"

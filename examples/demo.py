@@ -1,4 +1,4 @@
-"""Preview, sync, change and uninstall the example add-ons on a local Kubernetes control plane.
+"""Sync, install, change and uninstall the example add-ons on a local Kubernetes control plane, and run a storm.
 
 Run it with `make demo`. The cluster and the repository stay in .local/demo until you run `make demo-down`.
 """
@@ -27,7 +27,7 @@ KUBECONFIG = CLUSTER / "kubeconfig"
 REPOSITORY = DEMO / "gitops"
 BINARIES = DEMO / "bin"
 CHARTS = DEMO / "charts"
-CHARTS_PORT = 8879  # Must match addons/certificates.yaml.
+CHARTS_PORT = 8879  # Must match catalog/certificates.yaml.
 VARIABLES = DEMO / "variables.json"
 
 EVERYTHING = re.compile("")
@@ -129,8 +129,7 @@ def local_cluster(*arguments: str | Path) -> str:
 
 def git(*arguments: str) -> None:
     """Run git in the demo's repository."""
-    identity = ["-c", "user.name=Demo", "-c", "user.email=demo@example.com", "-c", "init.defaultBranch=main"]
-    subprocess.run(["git", *identity, "-C", REPOSITORY, *arguments], env=build_environment(), check=True)
+    subprocess.run(["git", "-C", REPOSITORY, *arguments], env=build_environment(), check=True)
 
 
 def commit(message: str) -> None:
@@ -201,14 +200,20 @@ def prepare() -> tuple[str, int]:
     print(f"  serving the chart repository at http://127.0.0.1:{port}", flush=True)
 
     shutil.copytree(ROOT / "examples" / "gitops", REPOSITORY)
+    shutil.copytree(ROOT / "examples" / "catalog", REPOSITORY / "catalog")
+    # Step 5 installs this add-on from the catalog.
+    (REPOSITORY / "addons" / "certificates.yaml").unlink()
     if port != CHARTS_PORT:
         print(f"  port {CHARTS_PORT} is in use, so the demo uses another port:", flush=True)
-        edit("addons/certificates.yaml", f"127.0.0.1:{CHARTS_PORT}", f"127.0.0.1:{port}")
-    git("init", "--quiet")
-    commit("Add eight add-ons")
+        edit("catalog/certificates.yaml", f"127.0.0.1:{CHARTS_PORT}", f"127.0.0.1:{port}")
+    git("init", "--quiet", "--initial-branch=main")
+    git("config", "user.name", "Demo")
+    git("config", "user.email", "demo@example.com")
+    commit("Add seven add-ons")
 
     variables = {
         "addon_repo": REPOSITORY,
+        "addon_catalog_dirs": [REPOSITORY / "catalog"],
         "addon_kubeconfig": KUBECONFIG,
         "addon_helm": helm,
         "addon_kustomize": binaries["kustomize"],
@@ -236,43 +241,38 @@ def run_demo() -> None:
     print_heading("2. Preview all add-ons. Check mode uses server-side dry runs and changes nothing")
     playbook("sync", "--check", hidden=re.compile(ANSIBLE_LINES))
 
-    print_heading("3. Sync. Six add-ons are installed; mail-relay is blocked and certificates needs approval")
-    playbook("sync", expected=r"(?s)(?=.*mail-relay +Blocked).*certificates +OutOfSync")
+    print_heading("3. Sync. Six add-ons are installed, and mail-relay is blocked")
+    playbook("sync", expected=r"mail-relay +Blocked")
 
     print_heading("4. Adopt mail-relay. It is blocked because git differs from the cluster, so update git first")
-    only = ["-e", "addon_only=mail-relay"]
-    playbook("sync", *only, "--check", "--diff")
+    playbook("sync", "-e", "addon_only=mail-relay", "--check", "--diff")
     edit("mail-relay/workload.yaml", "value: 10M", "value: 50M")
     commit("Match the mail size limit in the cluster")
-    playbook("sync", *only, expected=r"mail-relay +Synced")
 
-    print_heading("5. Approve and sync certificates, which has manualSync: true")
+    print_heading("5. Install certificates from a catalog. The playbook commits a definition, which needs approval")
+    playbook("install", "-e", "addon_entry=certificates", "-e", '{"addon_fields": {"replicas": 2}}')
+    only = ["-e", "addon_only=certificates,mail-relay"]
+    playbook("sync", *only, expected=r"certificates +OutOfSync.*\nmail-relay +Synced")
     playbook("request_sync", "-e", "addon_name=certificates")
-    playbook("sync", "-e", "addon_only=certificates", expected=r"certificates +Synced")
 
-    print_heading("6. Change a Helm value, preview the diff, sync the change and run the chart's test")
+    print_heading("6. Change a Helm value and preview the diff. Then sync the change and the approved install")
     edit("uptime/values/production.yaml", "memory: 96Mi", "memory: 128Mi")
     commit("Raise the memory limit of uptime")
-    only = ["-e", "addon_only=uptime"]
-    playbook("sync", *only, "--check", "--diff")
-    playbook("sync", *only, expected=r"uptime +Synced +0 +1 .*ran 1 hook")
-    playbook("tests", *only, expected="tests passed")
+    playbook("sync", "-e", "addon_only=uptime", "--check", "--diff")
+    only = ["-e", "addon_only=certificates,uptime"]
+    playbook("sync", *only, expected=r"certificates +Synced.*\nuptime +Synced +0 +1 .*ran 1 hook")
 
-    print_heading("7. Remove files. A removed manifest is pruned; a removed add-on keeps running")
+    print_heading("7. Remove a manifest, which is pruned, and uninstall mail-relay")
     remove("dashboard/reports.yaml")
-    remove("addons/uptime.yaml")
-    commit("Remove the weekly report and stop managing uptime")
-    only = ["-e", "addon_only=dashboard,uptime"]
-    playbook("sync", *only, expected=r"dashboard +Synced .* 1 +0\n.*the definition file was removed")
+    commit("Remove the weekly report")
+    playbook("remove", "-e", "addon_name=mail-relay", "-e", "addon_uninstall=true")
+    playbook("sync", "-e", "addon_only=dashboard,mail-relay", expected=r"dashboard +Synced .* 1 +0\n.*uninstalled")
 
-    print_heading("8. Uninstall mail-relay: preview the uninstall, request it, and remove the definition")
-    playbook("mark_uninstall", "-e", "addon_name=mail-relay", "--check", expected="delete: Deployment mail/mail-relay")
-    playbook("mark_uninstall", "-e", "addon_name=mail-relay")
-    remove("addons/mail-relay.yaml")
-    commit("Uninstall mail-relay")
-    playbook("sync", "-e", "addon_only=mail-relay", expected="uninstalled")
+    print_heading("8. A storm is coming. Stop all workloads before the power fails, and restore them afterward")
+    playbook("storm_shutdown", "-e", "addon_all=true", expected="Safe to power off")
+    playbook("storm_startup", expected="resumed 7 add-ons")
 
-    print_heading("9. Sync again. Nothing has changed, so the sync writes nothing")
+    print_heading("9. Sync again. The storm left no drift, so the sync changes nothing")
     output = playbook("sync", "-v", hidden=EVERYTHING, expected=r"\bchanged=0\b")
     if set(re.findall(r'"started": (\[[^]]*\])', output)) != {"[]"}:
         raise StepError(1, "a sync without changes ran helm or kustomize")

@@ -15,6 +15,7 @@ USERS: dict[str, tuple[str, ...]] = {
 
 STATE_NAMESPACE = "rendimiento-system"
 IMPERSONATED_SERVICE_ACCOUNT = "rendimiento-addons"
+INVALID_FILES_CONFIG_MAP = "rendimiento-addons-invalid-files"
 ADDONS_GROUP = "rendimiento.ai"
 
 RBAC_GROUP = "rbac.authorization.k8s.io"
@@ -71,6 +72,7 @@ def _platform_namespace_rules() -> list[dict[str, Any]]:
     return [
         _rule(["coordination.k8s.io"], ["leases"], MANAGE_VERBS),
         _rule([""], ["secrets"], MANAGE_VERBS),
+        _rule([""], ["configmaps"], ["get", "create", "patch"], [INVALID_FILES_CONFIG_MAP]),
         _rule([""], ["serviceaccounts"], ["get", "impersonate"], [IMPERSONATED_SERVICE_ACCOUNT]),
     ]
 

@@ -8,11 +8,18 @@ action_groups:
     - addon_adopt
     - addon_apply
     - addon_bootstrap
+    - addon_catalog
     - addon_definitions
     - addon_diff
+    - addon_edit
     - addon_hooks
+    - addon_info
+    - addon_install
     - addon_mark_uninstall
+    - addon_pause
     - addon_prune
+    - addon_remove
     - addon_render
     - addon_request_sync
     - addon_status
+    - addon_storm

@@ -22,6 +22,10 @@ ROOT = Path(__file__).parents[1]
 
 _BLOCK = re.compile(r"(<!-- BEGIN GENERATED (\S+) -->\n).*?(<!-- END GENERATED -->)", re.DOTALL)
 _CONNECTION_FRAGMENT = "rendimiento.addons._cluster"
+_SHARED_VARIABLES = (
+    *("addon_kubeconfig", "addon_context", "addon_impersonate", "addon_state_namespace"),
+    *("addon_cache_dir", "addon_command_timeout"),
+)
 _TYPE_NAMES = {"array": "list", "bool": "boolean", "dict": "map", "int": "integer", "object": "map", "str": "string"}
 
 
@@ -31,6 +35,7 @@ def generate_pages() -> dict[Path, str]:
         "definition.md": _build_definition_blocks(),
         "modules.md": _build_module_blocks(),
         "plan-json.md": _build_plan_blocks(),
+        "playbooks.md": _build_playbook_blocks(),
         "role-variables.md": _build_role_blocks(),
     }
     paths = {ROOT / "docs/reference" / name: blocks for name, blocks in pages.items()}
@@ -98,11 +103,65 @@ def _format_schema_type(field: Spec) -> str:
 
 
 def _build_role_blocks() -> dict[str, str]:
-    specs = yaml.safe_load((ROOT / "roles/addon/meta/argument_specs.yml").read_text())["argument_specs"]
+    specs = _load_role_specs()
     return {
         "main": _format_options("Variable", specs["main"]["options"]),
         "tests": _wrap(", ".join(f"`{name}`" for name in specs["tests"]["options"])),
     }
+
+
+def _load_role_specs() -> Spec:
+    return dict(yaml.safe_load((ROOT / "roles/addon/meta/argument_specs.yml").read_text())["argument_specs"])
+
+
+def _build_playbook_blocks() -> dict[str, str]:
+    plays = {path.stem: yaml.safe_load(path.read_text())[0] for path in sorted((ROOT / "playbooks").glob("*.yml"))}
+    index = [(f"[`{name}`](#{name})", play["name"]) for name, play in plays.items()]
+    role_variables = _load_role_specs()["main"]["options"]
+    return {
+        "index": _format_table(("Playbook", "Purpose"), index),
+        "shared": _format_options("Variable", {name: role_variables[name] for name in _SHARED_VARIABLES}),
+        "playbooks": "\n\n".join(_format_playbook(name, play) for name, play in plays.items()),
+    }
+
+
+def _format_playbook(name: str, play: Spec) -> str:
+    calls = {
+        key.removeprefix("rendimiento.addons."): arguments
+        for task in play.get("tasks", ())
+        for key, arguments in task.items()
+        if key.startswith("rendimiento.addons.")
+    }
+    if not calls:
+        return f"## {name}\n\n{play['name']}. The playbook runs the role. See [Role variables](role-variables.md)."
+    variables = {name: option for call in calls.items() for name, option in _document_variables(*call).items()}
+    own = {name: option for name, option in variables.items() if name not in _SHARED_VARIABLES}
+    shared = ", ".join(f"`{name}`" for name in _SHARED_VARIABLES if name in variables)
+    modules = " and ".join(f"[`{module}`](modules.md#{module})" for module in calls)
+    if any("ansible.builtin.include_role" in task for task in play["tasks"]):
+        modules += ". It can also run the role, which reads the [role variables](role-variables.md)"
+    parts = [
+        f"## {name}",
+        _wrap(f"{play['name']}. The playbook calls {modules}."),
+        _format_options("Variable", own).replace("](#", "](modules.md#") if own else "",
+        _wrap(f"[Shared variables](#shared-variables): {shared}.") if shared else "",
+    ]
+    return "\n\n".join(filter(None, parts))
+
+
+def _document_variables(module: str, arguments: Spec) -> Spec:
+    """Return the documentation of the options that a task sets from variables, with the names of the variables."""
+    doc = _load_constant(ROOT / f"plugins/modules/{module}.py", "DOCUMENTATION")
+    options = doc.get("options", {})
+    for fragment in doc["extends_documentation_fragment"]:
+        options = _load_fragment(fragment)["options"] | options
+    names = {key: match[1] for key, value in arguments.items() if (match := re.match(r"{{ (addon_\w+)", str(value)))}
+
+    def rename_references(option: Spec) -> Spec:
+        text = re.sub(r"\bO\((\w+)", lambda match: f"O({names.get(match[1], match[1])}", _join_description(option))
+        return option | {"description": text}
+
+    return {variable: rename_references(options[key]) for key, variable in names.items()}
 
 
 def _build_module_blocks() -> dict[str, str]:
@@ -168,9 +227,13 @@ def _format_option_type(option: Spec) -> str:
     return f"list of {_format_type(option['elements'])}" if "elements" in option else _format_type(option["type"])
 
 
-def _format_description(option: Spec) -> str:
+def _join_description(option: Spec) -> str:
     description = option["description"]
-    text = _format_text(description if isinstance(description, str) else " ".join(description))
+    return description if isinstance(description, str) else " ".join(description)
+
+
+def _format_description(option: Spec) -> str:
+    text = _format_text(_join_description(option))
     # Most descriptions already explain each choice.
     is_explained = all(f"`{choice}`" in text for choice in option.get("choices", ()))
     return text if is_explained else text + _format_choices(option["choices"])

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from ..module_utils.entry_points import addon_status
 from ..module_utils.entry_points.base import EntryPoint
+from ..module_utils.entry_points.steps import addon_status
 from ..plugin_utils._action import AddonAction
 
 

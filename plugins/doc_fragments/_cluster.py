@@ -100,3 +100,14 @@ options:
     type: str
     default: rendimiento-system
 """
+
+    IMPERSONATE = r"""
+options:
+  impersonate:
+    description:
+      - The user to impersonate when reading and writing the objects of add-ons, such as
+        V(system:serviceaccount:rendimiento-system:rendimiento-addons).
+      - Addon resources and the state namespace are always accessed without impersonation.
+    type: str
+    default: ''
+"""

@@ -186,8 +186,8 @@ reason:
   sample: AdoptionFailed
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_adopt
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_adopt
 
 
 def main() -> None:

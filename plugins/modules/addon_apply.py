@@ -99,8 +99,8 @@ reason:
   sample: NotReady
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_apply
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_apply
 
 
 def main() -> None:

@@ -19,8 +19,9 @@ options:
   state:
     description:
       - V(present) creates or updates the objects.
-      - V(absent) deletes the roles, the bindings, the service account and the locks. It deletes the CRD if there are no
-        Addon resources, and the collection's Secrets if there are no tombstones of removed add-ons either.
+      - V(absent) deletes the roles, the bindings, the service account, the locks and the list of invalid definition
+        files. It deletes the CRD if there are no Addon resources, and the collection's Secrets if there are no
+        tombstones of removed add-ons either.
       - The state namespace and the objects of the add-ons are never deleted. Delete the namespace manually if you no
         longer need its contents.
     type: str
@@ -35,7 +36,7 @@ options:
   platform_subjects:
     description:
       - The subjects of the C(rendimiento-addons-platform) role, which allows syncs. They can write Addon resources,
-        locks and state Secrets, and impersonate the service account.
+        locks, state Secrets and the list of invalid definition files, and impersonate the service account.
       - &subject_list The list replaces the current subjects, and an empty list deletes the bindings. If the option is
         omitted, the bindings are not changed.
     type: list
@@ -65,8 +66,8 @@ options:
     suboptions: *subject
   viewer_subjects:
     description:
-      - The subjects of the C(rendimiento-addons-viewer) role, which allows reading Addon resources. The built-in
-        C(view), C(edit) and C(admin) roles include it.
+      - The subjects of the C(rendimiento-addons-viewer) role, which allows reading Addon resources and the list of
+        invalid definition files. The built-in C(view), C(edit) and C(admin) roles include it.
       - *subject_list
     type: list
     elements: dict
@@ -157,8 +158,8 @@ reason:
   sample: ClusterUnreachable
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_bootstrap
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_bootstrap
 
 
 def main() -> None:

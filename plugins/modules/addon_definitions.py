@@ -270,8 +270,8 @@ reason:
   sample: RepositoryError
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_definitions
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_definitions
 
 
 def main() -> None:

@@ -167,8 +167,8 @@ reason:
   sample: ClusterUnreachable
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_diff
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_diff
 
 
 def main() -> None:

@@ -120,8 +120,8 @@ reason:
   sample: HookFailed
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_hooks
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_hooks
 
 
 def main() -> None:

@@ -72,8 +72,8 @@ reason:
   sample: ClusterUnreachable
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_mark_uninstall
 
 
 def main() -> None:

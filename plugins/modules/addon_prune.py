@@ -83,8 +83,8 @@ reason:
   sample: PruneFailed
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_prune
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_prune
 
 
 def main() -> None:

@@ -107,8 +107,8 @@ reason:
   sample: RenderFailed
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_render
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_render
 
 
 def main() -> None:

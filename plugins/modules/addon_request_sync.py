@@ -65,8 +65,8 @@ reason:
   sample: NotBootstrapped
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_request_sync
 
 
 def main() -> None:

@@ -54,9 +54,10 @@ options:
       - The results that fail O(state=summary). A failure to write a status or release a lock always fails it.
       - V(Error), V(Blocked) and V(OutOfSync) match the phase of an add-on. V(unknown) matches objects that could not be
         checked. V(changes) matches changes that are still pending, which includes all changes in check mode.
+      - V(PauseExpired) matches an add-on that is still paused after the end time of its pause.
     type: list
     elements: str
-    choices: [Error, Blocked, OutOfSync, unknown, changes]
+    choices: [Error, Blocked, OutOfSync, unknown, changes, PauseExpired]
     default: [Error]
   summary_file:
     description:
@@ -249,8 +250,8 @@ addons:
       elements: str
 """
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_status
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import run_module
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_status
 
 
 def main() -> None:

@@ -38,6 +38,7 @@ from ..module_utils.entry_points.base import (
 from ..module_utils.entry_points.options import FILE_OPTIONS, validate_argument_types
 from ..module_utils.entry_points.signals import handle_interrupts
 from ..module_utils.k8s.api.kubeconfig import VAULT_HEADER, reject_inline_kubeconfig
+from ._variables import check_variables
 
 display = Display()
 
@@ -64,6 +65,7 @@ class AddonAction(ActionBase):
         except AddonError as error:
             return self._fail_with_secret_argument(error)
         try:
+            self._check_variables(task_vars or {})
             validate_argument_types(self.ENTRY_POINT.ARGUMENT_SPEC, self._task.args)
         except AddonError as error:
             return self._fail(error)
@@ -75,6 +77,12 @@ class AddonAction(ActionBase):
         for line in result.pop("report", []):
             display.display(line)
         return result
+
+    def _check_variables(self, task_vars: dict[str, Any]) -> None:
+        # The task that started the run has already checked the variables for its steps.
+        if "run" not in self.ENTRY_POINT.ARGUMENT_SPEC:
+            task_file, _, _line = self._task.get_path().rpartition(":")
+            check_variables(Path(task_file), task_vars, self._task.get_variable_manager().extra_vars.keys())
 
     def _fail(self, error: AddonError) -> dict[str, Any]:
         return build_failure_result(self.ENTRY_POINT, self._task.args, error)

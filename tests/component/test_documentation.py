@@ -20,8 +20,12 @@ PLUGINS = ROOT / "plugins"
 ROLE = ROOT / "roles/addon"
 COLLECTION = "rendimiento.addons"
 MODULES = sorted(path.stem for path in (PLUGINS / "modules").glob("addon_*.py"))
-ENTRY_POINTS = f"ansible_collections.{COLLECTION}.plugins.module_utils.entry_points"
-SHOWS_DIFFS = {"addon_adopt", "addon_apply", "addon_bootstrap", "addon_diff", "addon_hooks", "addon_prune"}
+ENTRY_POINTS = {path.stem: path for path in (PLUGINS / "module_utils/entry_points").glob("*/addon_*.py")}
+WITHOUT_DIFFS = {
+    "addon_catalog", "addon_definitions", "addon_info", "addon_mark_uninstall", "addon_render", "addon_request_sync",
+    "addon_status",
+}  # fmt: skip
+SHOWS_DIFFS = {*MODULES} - WITHOUT_DIFFS
 
 
 @pytest.fixture(scope="module")
@@ -39,8 +43,13 @@ def documentation() -> dict[str, Any]:
     return {name.rpartition(".")[2]: entry for name, entry in pages.items()}
 
 
+def import_entry_point(name: str) -> Any:
+    package = ".".join(ENTRY_POINTS[name].parent.relative_to(ROOT).parts)
+    return importlib.import_module(f"ansible_collections.{COLLECTION}.{package}.{name}")
+
+
 def argument_spec(name: str) -> dict[str, dict[str, Any]]:
-    spec: dict[str, dict[str, Any]] = importlib.import_module(f"{ENTRY_POINTS}.{name}").ARGUMENT_SPEC
+    spec: dict[str, dict[str, Any]] = import_entry_point(name).ARGUMENT_SPEC
     return spec
 
 
@@ -74,7 +83,7 @@ def test_environment_variable_fallbacks_are_documented(name: str, documentation:
 
 @pytest.mark.parametrize("name", MODULES)
 def test_documented_return_values_match_results(name: str, documentation: dict[str, Any]) -> None:
-    names = importlib.import_module(f"{ENTRY_POINTS}.{name}").RETURNS
+    names = import_entry_point(name).RETURNS
     groups = [names] if isinstance(names, tuple) else names.values()
     assert documentation[name]["return"].keys() == {"reason"}.union(*groups)
 
@@ -83,7 +92,7 @@ def test_documented_return_values_match_results(name: str, documentation: dict[s
 @pytest.mark.parametrize("name", [name for name in MODULES if name != "addon_status"])
 @pytest.mark.case("B70")
 def test_failed_step_returns_same_keys_as_successful_step(name: str) -> None:
-    names = importlib.import_module(f"{ENTRY_POINTS}.{name}").RETURNS
+    names = import_entry_point(name).RETURNS
     assert set(names) == returned_values(name) | ({"diff"} if name in SHOWS_DIFFS else set())
 
 
@@ -110,7 +119,7 @@ def test_every_module_has_action_entry_point_and_group_membership() -> None:
     runtime = yaml.safe_load((ROOT / "meta/runtime.yml").read_text())
     assert runtime["action_groups"] == {"addon": MODULES}
     assert sorted(path.stem for path in (PLUGINS / "action").glob("*.py")) == MODULES
-    assert sorted(path.stem for path in (PLUGINS / "module_utils/entry_points").glob("addon_*.py")) == MODULES
+    assert sorted(ENTRY_POINTS) == MODULES
 
 
 # The role
@@ -139,7 +148,7 @@ def test_role_uses_exactly_its_declared_arguments(role_defaults: dict[str, Any])
 
 def find_result_calls(name: str) -> list[ast.Call]:
     """Return the `Result(...)` calls of an entry point."""
-    tree = ast.parse((PLUGINS / f"module_utils/entry_points/{name}.py").read_text())
+    tree = ast.parse(ENTRY_POINTS[name].read_text())
     calls = [node for node in ast.walk(tree) if isinstance(node, ast.Call)]
     return [call for call in calls if isinstance(call.func, ast.Name) and call.func.id == "Result"]
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
+from typing import Any
 
 import pytest
 
 from tests.support.ansible_driver import Ansible, PlaybookRun
+from tests.support.audit import Audit
 from tests.support.objects import config_map
 
 
@@ -20,8 +22,45 @@ def assert_single_error(run: PlaybookRun, *parts: str) -> None:
 def test_role_requires_addon_repo(ansible: Ansible) -> None:
     run = ansible.run("sync", repo=None)
 
-    assert_single_error(run, "addon_repo")
-    assert not run.steps
+    assert_single_error(run, "addon_repo is required")
+    assert len(run.steps) == 1
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("playbook", "arguments", "expected"),
+    [
+        ("sync", ["--check", "-e", "adon_repo=swordfish"], "did you mean addon_repo?"),
+        ("sync", ["-e", "addon_name=swordfish"], "did you mean addon_only?"),
+        ("bootstrap", ["-e", "addon_cluster=swordfish"], "unknown variable addon_cluster"),
+    ],
+)
+def test_playbook_rejects_an_ignored_variable_before_any_request(
+    ansible: Ansible, audit: Audit, playbook: str, arguments: list[str], expected: str
+) -> None:
+    mark = audit.mark()
+
+    run = ansible.run(playbook, *arguments, repo=None)
+
+    assert_single_error(run, expected)
+    assert "swordfish" not in run.output
+    assert not audit.since(mark)
+
+
+@pytest.mark.long
+def test_role_in_a_users_play_rejects_only_near_misses(ansible: Ansible) -> None:
+    inventory = ansible.directory / "inventory.ini"
+    inventory.write_text("localhost ansible_connection=local addon_contex=staging\n")
+    tasks: list[dict[str, Any]] = [
+        {"rendimiento.addons.addon_bootstrap": {"kubeconfig": "{{ addon_kubeconfig }}"}, "register": "addon_result"},
+        {"include_role": {"name": "rendimiento.addons.addon"}, "vars": {"addon_expect_digets": "{{ undefined }}"}},
+    ]
+
+    run = ansible.play(tasks, "--check", "--inventory", str(inventory))
+
+    assert_single_error(run, "did you mean addon_context?", "did you mean addon_expect_digest?")
+    assert "addon_result" not in run.error
+    assert len(run.steps) == 2
 
 
 @pytest.mark.case("B64", "B66")

@@ -26,7 +26,9 @@ from tests.support.objects import config_map
 pytestmark = pytest.mark.long
 
 MODULES = sorted(f"rendimiento.addons.{path.stem}" for path in (ROOT / "plugins/modules").glob("addon_*.py"))
-PUBLISHED = {"CHANGELOG.md", "LICENSE", "README.md", "changelogs", "docs", "meta", "playbooks", "plugins", "roles"}
+PUBLISHED = {
+    "CHANGELOG.md", "LICENSE", "README.md", "catalog", "changelogs", "docs", "meta", "playbooks", "plugins", "roles",
+}  # fmt: skip
 GENERATED = {"FILES.json", "MANIFEST.json"}
 
 

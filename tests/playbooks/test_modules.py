@@ -112,6 +112,7 @@ def test_shipped_modules_report_a_missing_library(ansible: Ansible, tmp_path: Pa
     arguments: dict[str, dict[str, Any]] = {
         "addon_adopt": {"repo": str(ROOT), "namespace": "x"},
         "addon_bootstrap": {},
+        "addon_catalog": {},
         "addon_definitions": {"repo": str(ROOT)},
         "addon_hooks": {"run": "/nowhere", "name": "x", "event": "test"},
         "addon_mark_uninstall": {"name": "x"},

@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.store import ADDONS_API_PATH
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_bootstrap
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_bootstrap
 from local_cluster import Cluster
 from local_cluster.certificates import Certificates
 from local_cluster.directory import ClusterDirectory

@@ -32,7 +32,13 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.work
     Intent,
     RunDirectory,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import (
+    Invocation,
+    build_failure_result,
+    call_entry_point,
+)
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.options import validate_argument_types
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import (
     addon_apply,
     addon_definitions,
     addon_diff,
@@ -41,12 +47,6 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points im
     addon_render,
     addon_status,
 )
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import (
-    Invocation,
-    build_failure_result,
-    call_entry_point,
-)
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.options import validate_argument_types
 from tests.support.audit import Audit, Requests
 from tests.support.gitops import Repository
 from tests.support.summary import Step, Summary

@@ -11,7 +11,8 @@ VAGUE_NAMES = {"common", "helper", "helpers", "manager", "misc", "util", "utils"
 
 
 def test_packages_are_small() -> None:
-    sizes = Counter(path.parent for path in FILES)
+    # Ansible expects each other plugin type in one flat directory.
+    sizes = Counter(path.parent for path in FILES if "module_utils" in path.parts)
     assert {package: size for package, size in sizes.items() if size > MAX_FILES_PER_PACKAGE} == {}
 
 

@@ -7,7 +7,6 @@ Messages never include `values`, `valuesFrom` or URLs, which may contain secrets
 from __future__ import annotations
 
 import copy
-import difflib
 import functools
 import graphlib
 import heapq
@@ -17,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.errors import DefinitionError, DocumentError
-from ..common.text import describe_type, format_field_path
+from ..common.text import describe_type, format_field_path, suggest_name
 from ..common.urls import find_chart_url_problem, find_git_url_problem
 from ..k8s.manifest.fieldpath import get_ignore_path_error, parse_json_pointer
 from ..k8s.manifest.jsonpath import SUPPORTED_SYNTAX_HINT, JsonPath
@@ -46,6 +45,7 @@ _TYPE_NAMES = {
 # Only the values of these fields are safe to include in a message.
 _INVALID_NAME_MESSAGES = {
     "name": "is not a valid DNS label (lowercase letters, digits and -)",
+    "id": "is not a valid DNS label (lowercase letters, digits and -)",
     "namespace": "is not a valid DNS label (lowercase letters, digits and -)",
     "dependsOn": "is not a valid add-on name (lowercase letters, digits and -)",
     "releaseName": "is not a valid release name (lowercase letters, digits, - and .)",
@@ -53,6 +53,7 @@ _INVALID_NAME_MESSAGES = {
     "helm.version": "is not an exact version",
 }
 _PATTERN_MESSAGES = {
+    "fields.path": "expected a dotted path such as volume.size",
     "git.revision": "expected a branch, tag or commit",
     "ignore.pointers": "expected a JSON pointer such as /spec/replicas",
     "mask.pointers": "expected a JSON pointer such as /data/token",
@@ -155,6 +156,16 @@ def parse_definition(text: str, source: str) -> AddonDefinition:
     return _validate_and_build(fields, source)
 
 
+def validate_against_schema(fields: dict[str, Any], schema: Mapping[str, Any], source: str) -> None:
+    """Validate a document against `DEFINITION_SCHEMA` or a schema that is derived from it.
+
+    Raises:
+        DefinitionError: The document is invalid. The message lists all violations.
+    """
+    if violations := list(_check_schema(fields, schema)):
+        raise _build_error(violations, subject=source)
+
+
 def extract_addon_name(text: str, source: str) -> str | None:
     """Find the add-on's name in a file that may be invalid, so that the add-on's objects can be protected.
 
@@ -188,7 +199,7 @@ def sort_by_dependencies(
     existing = {*definitions, *(other_addons or ())}
     for name in sorted(definitions) if other_addons is not None else ():
         violations = [
-            _Violation("dependsOn", f"add-on {dependency} does not exist", _did_you_mean(dependency, existing - {name}))
+            _Violation("dependsOn", f"add-on {dependency} does not exist", suggest_name(dependency, existing - {name}))
             for dependency in definitions[name].depends_on
             if dependency not in existing
         ]
@@ -253,10 +264,8 @@ def _build_error(violations: list[_Violation], *, subject: str = "", addon: str 
 
 def _validate_and_build(fields: dict[str, Any], source: str) -> AddonDefinition:
     fields = _without_nulls(fields)
-    violations = list(_check_schema(fields))
-    if not violations:
-        violations = list(_check_rules(fields))
-    if violations:
+    validate_against_schema(fields, DEFINITION_SCHEMA, source)
+    if violations := list(_check_rules(fields)):
         raise _build_error(violations, subject=source)
     return _build(fields)
 
@@ -307,24 +316,24 @@ def _build(fields: dict[str, Any]) -> AddonDefinition:
     )
 
 
-def _check_schema(fields: dict[str, Any]) -> Iterator[_Violation]:
+def _check_schema(fields: dict[str, Any], schema: Mapping[str, Any]) -> Iterator[_Violation]:
     def order(error: jsonschema.ValidationError) -> tuple[bool, list[str]]:
         """Put unknown fields first, because a missing field is often a misspelled one."""
         return error.validator != "additionalProperties", [str(part) for part in error.absolute_path]
 
-    for error in sorted(_validator().iter_errors(fields), key=order):
+    for error in sorted(_validator_class()(schema).iter_errors(fields), key=order):
         yield from _convert_schema_error(error)
 
 
 @functools.cache
-def _validator() -> Any:
+def _validator_class() -> Any:
     def pattern(validator: Any, rule: str, value: Any, schema: Any) -> Iterator[jsonschema.ValidationError]:
         # jsonschema uses re.search, in which $ also matches before a trailing newline.
         if isinstance(value, str) and not re.fullmatch(rule, value):
             yield jsonschema.ValidationError("does not match")
 
     validators: Any = jsonschema.validators
-    return validators.extend(jsonschema.Draft202012Validator, {"pattern": pattern})(DEFINITION_SCHEMA)
+    return validators.extend(jsonschema.Draft202012Validator, {"pattern": pattern})
 
 
 def _convert_schema_error(error: jsonschema.ValidationError) -> Iterator[_Violation]:
@@ -338,7 +347,7 @@ def _convert_schema_error(error: jsonschema.ValidationError) -> Iterator[_Violat
             known = schema["properties"]
             for unknown in sorted(set(value) - set(known)):
                 yield _Violation(
-                    format_field_path([*error.absolute_path, unknown]), "unknown field", _did_you_mean(unknown, known)
+                    format_field_path([*error.absolute_path, unknown]), "unknown field", suggest_name(unknown, known)
                 )
         case "required":
             # jsonschema raises one error per missing field and names the field only in the message.
@@ -353,6 +362,8 @@ def _convert_schema_error(error: jsonschema.ValidationError) -> Iterator[_Violat
             yield _Violation(path, f"expected {_TYPE_NAMES[rule]}{unit}, got {describe_type(value)}", hint)
         case "pattern":
             yield _Violation(path, _describe_pattern_mismatch(path, value))
+        case "enum":
+            yield _Violation(path, f"expected one of: {', '.join(rule)}")
         case "minimum":
             yield _Violation(path, "must not be negative")
         case "maximum":
@@ -376,11 +387,6 @@ def _describe_pattern_mismatch(path: str, value: str) -> str:
 
 def _echo(value: str) -> str:
     return value if 0 < len(value) <= 63 and value.isprintable() else "the value"
-
-
-def _did_you_mean(word: str, known: Collection[str]) -> str:
-    matches = difflib.get_close_matches(word, sorted(known), n=1)
-    return f"did you mean {matches[0]}?" if matches else ""
 
 
 def _check_rules(fields: dict[str, Any]) -> Iterator[_Violation]:

@@ -14,8 +14,6 @@ from ..common.names import (
     ADDON_VERSION,
     APPROVED_DIGEST_ANNOTATION,
     GITOPS_LABEL,
-    PAUSED_ANNOTATION,
-    PAUSED_REASON_ANNOTATION,
     SOURCE_ANNOTATION,
     SOURCE_BLOB_ANNOTATION,
     UNINSTALL_ANNOTATION,
@@ -24,6 +22,7 @@ from ..k8s.manifest.objects import Manifest
 from .bundle import Bundle
 from .inventory import Inventory
 from .operation import Operation, OperationKind
+from .pause import Pause, StormRole, get_storm_role
 from .status import AddonStatus, Phase
 
 
@@ -83,12 +82,17 @@ class AddonResource:
     @property
     def paused(self) -> bool:
         """True if the pause annotation is set."""
-        return self.annotations.get(PAUSED_ANNOTATION) == "true"
+        return self.pause is not None
 
     @property
-    def paused_reason(self) -> str:
-        """The user's explanation for the pause."""
-        return self.annotations.get(PAUSED_REASON_ANNOTATION, "")
+    def pause(self) -> Pause | None:
+        """The details of the pause, or None if the add-on is not paused."""
+        return Pause.from_annotations(self.annotations)
+
+    @property
+    def storm_role(self) -> StormRole | None:
+        """The add-on's part in the storm in progress, or None if no storm includes the add-on."""
+        return get_storm_role(self.annotations)
 
     @property
     def uninstall_request(self) -> str:

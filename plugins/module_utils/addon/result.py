@@ -32,6 +32,7 @@ class AddonResult:
     Attributes:
         phase: Empty until a step decides it.
         skip_reason: Set if a dependency failed.
+        preview_error: The reason why a suspended add-on has no plan. It does not fail the run.
         pending: True if changes remain at the end of the run.
         digest: The digest that an approval of the pending changes must name.
         write_ahead_done: True once the inventory includes the objects that this run creates.
@@ -47,6 +48,7 @@ class AddonResult:
     code: Code | None = None
     message: str = ""
     skip_reason: Reason | None = None
+    preview_error: str = ""
     resource_deleted: bool = False
     pending: bool = False
     digest: str = ""

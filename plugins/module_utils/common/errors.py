@@ -91,6 +91,12 @@ class DefinitionError(AddonError):
     code = Code.INVALID_DEFINITION
 
 
+class CatalogError(AddonError):
+    """A catalog directory cannot be read, or contains an invalid entry."""
+
+    code = Code.INVALID_CATALOG
+
+
 class DocumentError(AddonError):
     """A YAML or JSON document is invalid."""
 

@@ -14,6 +14,7 @@ ADDON_PLURAL = "addons"
 ADDON_CRD_NAME = f"{ADDON_PLURAL}.{ADDON_GROUP}"
 
 FIELD_MANAGER = "rendimiento-addons"
+STORM_FIELD_MANAGER = f"{FIELD_MANAGER}-storm"
 IMPERSONATED_SERVICE_ACCOUNT = "rendimiento-addons"
 PLATFORM_ROLE = f"{IMPERSONATED_SERVICE_ACCOUNT}-platform"
 PREVIEWER_ROLE = f"{IMPERSONATED_SERVICE_ACCOUNT}-previewer"
@@ -28,11 +29,16 @@ STATE_LABEL = "rendimiento.ai/state-of"
 STATE_SECRET_TYPE = "rendimiento.ai/state"
 HMAC_KEY_SECRET = "addon-key"
 HMAC_KEY_FIELD = "key"
+INVALID_FILES_CONFIG_MAP = "rendimiento-addons-invalid-files"
 
 SOURCE_ANNOTATION = "rendimiento.ai/source"
 SOURCE_BLOB_ANNOTATION = "rendimiento.ai/source-blob"
 PAUSED_ANNOTATION = "rendimiento.ai/paused"
 PAUSED_REASON_ANNOTATION = "rendimiento.ai/paused-reason"
+PAUSED_BY_ANNOTATION = "rendimiento.ai/paused-by"
+PAUSED_AT_ANNOTATION = "rendimiento.ai/paused-at"
+PAUSED_UNTIL_ANNOTATION = "rendimiento.ai/paused-until"
+STORM_ANNOTATION = "rendimiento.ai/storm"
 UNINSTALL_ANNOTATION = "rendimiento.ai/uninstall"
 APPROVED_DIGEST_ANNOTATION = "rendimiento.ai/approved-digest"
 DEPENDS_ON_ANNOTATION = "rendimiento.ai/depends-on"
@@ -60,7 +66,8 @@ RESERVED_OBJECTS: tuple[tuple[str, str, str], ...] = (
     (RBAC_GROUP, "RoleBinding", rf"{IMPERSONATED_SERVICE_ACCOUNT}-(platform|previewer)"),
     (RBAC_GROUP, "Role", rf"{IMPERSONATED_SERVICE_ACCOUNT}-(platform|previewer)"),
     ("", "ServiceAccount", IMPERSONATED_SERVICE_ACCOUNT),
-    ("", "Secret", rf"{HMAC_KEY_SECRET}|addon-.*-(tombstone|applied)"),
+    ("", "Secret", rf"{HMAC_KEY_SECRET}|addon-storm-state|addon-.*-(tombstone|applied)"),
+    ("", "ConfigMap", INVALID_FILES_CONFIG_MAP),
     ("coordination.k8s.io", "Lease", r"addon-.*"),
 )
 """Group, kind and name pattern of the collection's own objects, cluster-scoped or in the state namespace."""

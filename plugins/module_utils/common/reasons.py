@@ -222,7 +222,8 @@ class Code(StrEnum):
     DEPENDENCY_SKIPPED = "DependencySkipped", "dependency {addon} was skipped: {detail}"
     NOT_TESTED = "NotTested", "not tested: {detail}"
     ORPHANED = "Orphaned", "the definition file was removed: deleted the Addon resource and kept {objects}"
-    PAUSED = "Paused", "paused by annotation{note}"
+    PAUSED = "Paused", "paused by {user}{until}{note}"
+    PAUSE_EXPIRED = "PauseExpired", "the pause {problem}. Resume the add-on or extend the pause. Paused by {user}{note}"
     SUSPENDED = "Suspended", "suspended by the definition (suspend: true)"
     SYNCED = "Synced", ""
     TESTS_FOUND = "TestsFound", "has {hooks}"
@@ -231,7 +232,32 @@ class Code(StrEnum):
     UNINSTALLING = "Uninstalling", "uninstall in progress"
     UNINSTALL_PENDING = "UninstallPending", "uninstall pending"
 
+    # A storm skips a workload or an add-on.
+    EXCLUDED = "Excluded", "keeps running because it is in addon_storm_keep"
+    INFRASTRUCTURE = "Infrastructure", "keeps running because its category is {category}"
+    NEEDED_FOR_STARTUP = "NeededForStartup", "keeps running because it serves {api}"
+    RUNS_PLAYBOOK = "RunsPlaybook", "keeps running because this playbook needs its pods"
+    STILL_NEEDED = "StillNeeded", "keeps running until these workloads are down: {workloads}"
+    WORKLOAD_DELETED = "WorkloadDeleted", "not restored because it was deleted during the storm"
+    WORKLOAD_RECREATED = "WorkloadRecreated", "left unchanged because it was recreated during the storm"
+
+    # A storm cannot stop a workload.
+    CONTROLLED_WORKLOAD = (
+        "ControlledWorkload",
+        "not scaled because {controller} controls it and would undo the change. Stop the owner instead",
+    )
+    NOT_STOPPABLE = "NotStoppable", "has no scale subresource, and its pods use PVC {claims}. Stop it manually"
+    PODS_RUNNING = "PodsRunning", "still running: {pods}"
+    SCALING_DELETES_PVCS = (
+        "ScalingDeletesPVCs",
+        "not scaled because that would delete the PVCs of {object}. Set "
+        "persistentVolumeClaimRetentionPolicy.whenScaled to Retain",
+    )
+    VOLUMES_ATTACHED = "VolumesAttached", "the pods are gone, but the volume of PVC {claims} is still attached"
+    WORKLOAD_RESTARTED = "WorkloadRestarted", "started again during the shutdown. Stop the client that scales it"
+
     # A step failed. See the classes in errors.py.
+    ADDON_EXISTS = "AddonExists"
     ADOPTION_FAILED = "AdoptionFailed"
     APPLY_FAILED = "ApplyFailed"
     BOOTSTRAP_FAILED = "BootstrapFailed"
@@ -239,23 +265,35 @@ class Code(StrEnum):
     CLUSTER_ERROR = "ClusterError"
     CLUSTER_MISMATCH = "ClusterMismatch"
     CLUSTER_UNREACHABLE = "ClusterUnreachable"
+    HELD_BY_STORM = "HeldByStorm"
+    EDIT_BLOCKED = "EditBlocked"
     HOOK_FAILED = "HookFailed"
     INTERRUPTED = "Interrupted"
+    INVALID_CATALOG = "InvalidCatalog"
     INVALID_CREDENTIALS = "InvalidCredentials"
     INVALID_DEFINITION = "InvalidDefinition"
     INVALID_OPTION = "InvalidOption"
     INVALID_YAML = "InvalidYAML"
     LOCKED = "Locked"
     MISSING_LIBRARY = "MissingLibrary"
+    NO_GIT_IDENTITY = "NoGitIdentity"
     NOT_BOOTSTRAPPED = "NotBootstrapped"
     NOT_READY = "NotReady"
     PLAN_FAILED = "PlanFailed"
     PRUNE_FAILED = "PruneFailed"
+    PUSH_CONFLICT = "PushConflict"
+    PUSH_REJECTED = "PushRejected"
+    PUSH_UNCONFIRMED = "PushUnconfirmed"
     RENDER_FAILED = "RenderFailed"
     REPOSITORY_ERROR = "RepositoryError"
     RUN_DIRECTORY_ERROR = "RunDirectoryError"
     RUN_FAILED = "RunFailed"
+    STARTUP_INCOMPLETE = "StartupIncomplete"
+    SECRET_IN_DEFINITION = "SecretInDefinition"
     UNEXPECTED_ERROR = "UnexpectedError"
+    UNKNOWN_ADDON = "UnknownAddon"
+    UNKNOWN_WORKLOAD = "UnknownWorkload"
+    UNSAFE_TO_POWER_OFF = "UnsafeToPowerOff"
 
 
 @dataclass(frozen=True, slots=True, init=False)

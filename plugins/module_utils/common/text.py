@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any
@@ -41,6 +42,12 @@ def format_list(items: Sequence[str], limit: int) -> str:
     """Join up to `limit` items and count the rest: `a, b and 3 more`."""
     suffix = f" and {len(items) - limit} more" if len(items) > limit else ""
     return ", ".join(items[:limit]) + suffix
+
+
+def suggest_name(word: str, known: Iterable[str]) -> str:
+    """Return the hint `did you mean X?` for the most similar known name, or an empty string if none is similar."""
+    matches = difflib.get_close_matches(word, sorted(known), n=1)
+    return f"did you mean {matches[0]}?" if matches else ""
 
 
 def format_table(rows: Sequence[Sequence[str]], right_aligned: Collection[int] = ()) -> list[str]:

@@ -7,6 +7,7 @@ from typing import Any
 
 from ansible.module_utils.basic import env_fallback
 
+from ..commands.session import SessionOptions
 from ..common.errors import OptionError
 from ..common.names import DEFAULT_STATE_NAMESPACE
 from ..common.text import describe_type
@@ -46,6 +47,8 @@ STATE_NAMESPACE_SPEC: dict[str, Any] = {
     "state_namespace": {"type": "str", "default": DEFAULT_STATE_NAMESPACE},
 }
 
+SESSION_SPEC: dict[str, Any] = {**ACCESS_SPEC, **STATE_NAMESPACE_SPEC, "impersonate": {"type": "str", "default": ""}}
+
 REVIEWED_PLAN_SPEC: dict[str, Any] = {"expect_plan": {"type": "raw"}, "expect_digest": {"type": "raw"}}
 
 RUN_SPEC: dict[str, Any] = {"run": {"type": "path", "required": True}}
@@ -60,6 +63,12 @@ def parse_access_options(parameters: Parameters, invocation: Invocation) -> Conn
     """Return the connection options. An empty string, which is the default of the role variables, counts as unset."""
     options: dict[str, Any] = {name: None if parameters[name] == "" else parameters[name] for name in ACCESS_SPEC}
     return ConnectionOptions(**options, decrypted=dict(invocation.decrypted_files))
+
+
+def parse_session_options(parameters: Parameters, invocation: Invocation) -> SessionOptions:
+    """Return the options of a module whose argument spec includes `SESSION_SPEC`."""
+    access = parse_access_options(parameters, invocation)
+    return SessionOptions(access, parameters["impersonate"], parameters["state_namespace"], invocation.timeouts)
 
 
 def validate_argument_types(spec: Mapping[str, Any], arguments: Mapping[str, Any]) -> None:

@@ -1,7 +1,8 @@
 ---
 # See meta/argument_specs.yml for the documentation of each variable.
 
-# Source. addon_repo is required and has no default.
+# Source. The first task requires addon_repo. Ansible's own check would fail earlier, without reporting a misspelled name.
+addon_repo: ""
 addon_revision: ""
 addon_path: addons
 addon_only: []

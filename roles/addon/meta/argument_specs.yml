@@ -17,12 +17,12 @@ argument_specs:
     options:
       addon_repo: &repo
         description:
-          - A git checkout, a directory in a checkout, or a repository URL. Other repository paths are relative to it.
+          - Required. A git checkout, a directory in a checkout, or a repository URL. Other repository paths are relative to it.
           - Only committed files are synced.
           - A URL has the form V(https://), V(ssh://), V(git@host:path) or V(file://), and must not contain credentials.
             Configure a git credential helper or an SSH key instead.
         type: str
-        required: true
+        default: ""
       addon_revision: &revision
         description:
           - The branch, tag or commit. Defaults to C(HEAD) for a checkout, and to the default branch for a URL.
@@ -49,7 +49,7 @@ argument_specs:
       addon_kubeconfig: &kubeconfig
         description:
           - The path of the kubeconfig file.
-          - If empty, the role tries E(K8S_AUTH_KUBECONFIG) and the other C(K8S_AUTH_*) variables, E(KUBECONFIG),
+          - If empty, the collection tries E(K8S_AUTH_KUBECONFIG) and the other C(K8S_AUTH_*) variables, E(KUBECONFIG),
             C(~/.kube/config) and the in-cluster service account, in this order.
         type: path
         default: ""
@@ -125,9 +125,10 @@ argument_specs:
           - The results that fail the play. A failure to write a status or release a lock always fails it.
           - V(Error), V(Blocked) and V(OutOfSync) match the phase of an add-on. V(unknown) matches objects that could not be
             checked. V(changes) matches changes that are still pending, which includes all changes in check mode.
+          - V(PauseExpired) matches an add-on that is still paused after the end time of its pause.
         type: list
         elements: str
-        choices: [Error, Blocked, OutOfSync, unknown, changes]
+        choices: [Error, Blocked, OutOfSync, unknown, changes, PauseExpired]
         default: [Error]
       addon_workers:
         description:

@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_adopt
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_adopt
 from local_cluster import Cluster
 from tests.support.chart_repository import write_chart
 from tests.support.engine import Engine, Result, Run

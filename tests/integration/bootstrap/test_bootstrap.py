@@ -12,9 +12,12 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import VIEWER_ROLE
+from ansible_collections.rendimiento.addons.plugins.module_utils.common.names import (
+    INVALID_FILES_CONFIG_MAP,
+    VIEWER_ROLE,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_bootstrap
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_bootstrap
 from local_cluster import Cluster
 from tests.support.audit import Audit
 from tests.support.clusters import running_cluster
@@ -146,6 +149,8 @@ def test_subjects_of_each_role_get_only_the_permissions_for_their_task(
     assert len(changes(engine, **subjects)) == 5
     assert changes(engine) == [], "omitted subjects must keep their bindings"
     engine.repository.addon("bound", config_map("settings"))
+    engine.repository.define("bound-invalid", prune="maybe")
+    engine = engine.using(only=["bound"])
 
     preview = engine.preview(kubeconfig=kubeconfigs["previewer"], impersonate=impersonated)
     sync = engine.sync(kubeconfig=kubeconfigs["platform"], impersonate=impersonated).assert_synced()
@@ -156,10 +161,15 @@ def test_subjects_of_each_role_get_only_the_permissions_for_their_task(
     assert sync.requests.on_objects_outside(state_ns).writes.users() == {impersonated}
     viewer, previewer = (Kube(kubeconfigs[role], cluster.binaries["kubectl"]) for role in ("viewer", "previewer"))
     assert viewer.phase("bound") == "Synced"
+    assert "bound-invalid" in str(viewer.get("configmap", INVALID_FILES_CONFIG_MAP, state_ns)["data"])
     for user, verb, resource, allowed in (
         (viewer, "get", "secrets", False),
         (viewer, "impersonate", "serviceaccounts/rendimiento-addons", False),
         (viewer, "patch", CRD, False),
+        (viewer, "get", f"configmaps/{INVALID_FILES_CONFIG_MAP}", True),
+        (viewer, "get", "configmaps", False),
+        (previewer, "get", f"configmaps/{INVALID_FILES_CONFIG_MAP}", True),
+        (previewer, "patch", f"configmaps/{INVALID_FILES_CONFIG_MAP}", False),
         (previewer, "get", "secrets", True),
         (previewer, "create", "leases", False),
         (previewer, "patch", CRD, False),
@@ -218,7 +228,7 @@ def test_removal_keeps_addon_resources_unless_purged(engine: Engine, kube: Kube,
     bootstrap(engine, platform_subjects=[{"kind": "Group", "name": "operators"}])
     engine.repository.addon("staying", config_map("settings"))
     engine.sync().assert_synced()
-    kube.create(config_map("foreign", state_ns))
+    kube.create(config_map("foreign", state_ns), config_map(INVALID_FILES_CONFIG_MAP, state_ns))
     key, mark = hash_key(kube, state_ns), audit.mark()
 
     previewed = remove(engine, check=True)
@@ -226,7 +236,7 @@ def test_removal_keeps_addon_resources_unless_purged(engine: Engine, kube: Kube,
     assert not audit.since(mark).writes
     assert remove(engine) == previewed
     removed = {title.split()[0] for title, result in previewed.items() if result == "removed"}
-    assert removed == {"ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ServiceAccount"}
+    assert removed == {"ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding", "ServiceAccount", "ConfigMap"}
     assert previewed[CRD_TITLE] == previewed[key_title] == Code.STATE_IN_USE
     assert previewed[namespace_title] == Code.PROTECTED_KIND
     assert kube.phase("staying") == "Synced"

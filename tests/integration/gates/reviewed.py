@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_request_sync
 from tests.support.engine import AddonRun, Engine, Result
 from tests.support.hook_objects import hook
 from tests.support.kube import Kube, Object

@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.gates import sync_request
 from ansible_collections.rendimiento.addons.plugins.module_utils.engine.run.store import list_addon_resources
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_request_sync
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_request_sync
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
 from tests.integration.gates.reviewed import APPROVED_DIGEST, STEADY, Reviewed, assert_synced, assert_waiting
 from tests.support.engine import Engine, stop_after_apply

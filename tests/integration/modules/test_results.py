@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import (
     addon_apply,
     addon_definitions,
     addon_diff,

@@ -15,9 +15,9 @@ import pytest
 import yaml
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.cache import AREA_SIZE_LIMITS
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import (
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_bootstrap
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import (
     addon_apply,
-    addon_bootstrap,
     addon_definitions,
     addon_diff,
     addon_prune,

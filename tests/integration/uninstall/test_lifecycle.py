@@ -9,7 +9,7 @@ import jsonschema
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_mark_uninstall
 from local_cluster import Cluster
 from tests.integration.prune.deletion import FINALIZER, api_service, is_intact, remove_finalizers, uid, with_timeouts
 from tests.integration.uninstall.addons import (

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_mark_uninstall
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_mark_uninstall
 from tests.integration.uninstall.addons import install, is_running, request_uninstall
 from tests.support.engine import Engine
 from tests.support.hook_objects import bare_pod, call_during_next_hook, hook

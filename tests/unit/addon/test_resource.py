@@ -54,7 +54,7 @@ def test_source_annotation_is_split_into_file_and_commit(annotation: str, file: 
 )
 def test_reads_pause_annotations(annotations: dict[str, str], paused: bool, reason: str) -> None:
     resource = AddonResource("web", annotations=annotations)
-    assert (resource.paused, resource.paused_reason) == (paused, reason)
+    assert (resource.paused, resource.pause.reason if resource.pause else "") == (paused, reason)
 
 
 def test_malformed_operation_is_an_error() -> None:

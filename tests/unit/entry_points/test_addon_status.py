@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
-from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points import addon_status
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.base import Invocation, call_entry_point
+from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.steps import addon_status
 from tests.support.fake_run import FakeRun
 
 SPEC: dict[str, Any] = addon_status.ARGUMENT_SPEC

@@ -72,8 +72,8 @@ spec:
                       message: the major version cannot be decreased
                 instances:
                   type: integer
-                  description: Number of instances, including the primary.
-                  minimum: 1
+                  description: Number of instances, including the primary. Zero stops the cluster and keeps its data.
+                  minimum: 0
                   maximum: 9
                   default: 1
                 image:
@@ -210,7 +210,7 @@ spec:
                       maximum: 24
                       default: 2
               x-kubernetes-validations:
-                - rule: "!has(self.synchronous) || !has(self.synchronous.mode) || self.synchronous.mode == 'off' || self.instances > 1"
+                - rule: "!has(self.synchronous) || !has(self.synchronous.mode) || self.synchronous.mode == 'off' || self.instances != 1"
                   message: synchronous replication needs at least two instances
             status:
               type: object

@@ -14,6 +14,7 @@ from ...common.names import (
     ADDON_KIND,
     HMAC_KEY_SECRET,
     IMPERSONATED_SERVICE_ACCOUNT,
+    INVALID_FILES_CONFIG_MAP,
     PLATFORM_ROLE,
     PREVIEWER_ROLE,
     STATE_LABEL,
@@ -50,7 +51,7 @@ class _State:
 def remove_bootstrap(
     access: ConnectionOptions, namespace: str, *, purge: bool, check_mode: bool, timeouts: Timeouts = DEFAULT_TIMEOUTS
 ) -> list[BootstrapChange]:
-    """Delete the RBAC objects, the locks, the service account, the CRD and the state Secrets.
+    """Delete the RBAC objects, the locks, the service account, the list of invalid files, the CRD and the Secrets.
 
     Without `purge`, the CRD is kept if any Addon resource exists, and the state Secrets are kept if any Addon resource
     or tombstone exists.
@@ -72,6 +73,8 @@ def remove_bootstrap(
                 hint="run the removal again",
                 code=Code.BOOTSTRAP_FAILED,
             )
+        invalid_files = build_object("v1", "ConfigMap", INVALID_FILES_CONFIG_MAP, namespace)
+        changes += _delete_all(client, [invalid_files], check_mode)
         crd, kept = build_addon_crd(), []
         reason = Reason(Code.STATE_IN_USE, state=format_list(state.titles, 5)) if state.titles and not purge else None
         if reason and state.addons:

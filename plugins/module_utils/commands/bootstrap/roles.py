@@ -1,6 +1,6 @@
 """The RBAC roles and bindings that the bootstrap installs.
 
-The platform role runs syncs, the previewer role runs full previews, and the viewer role reads Addon resources. No role
+The platform role runs syncs, the previewer role runs full previews, and the viewer role reads the status. No role
 grants access to the objects of add-ons, but the platform and previewer roles can impersonate a service account that has
 this access. A previewer must be as trusted as that account, because a dry run requires the same permissions as a write.
 """
@@ -15,6 +15,7 @@ from ...common.names import (
     ADDON_GROUP,
     ADDON_PLURAL,
     IMPERSONATED_SERVICE_ACCOUNT,
+    INVALID_FILES_CONFIG_MAP,
     PLATFORM_ROLE,
     PREVIEWER_ROLE,
     RBAC_GROUP,
@@ -52,13 +53,15 @@ def build_roles(namespace: str) -> list[Manifest]:
     ]
     impersonate = _rule("", ["serviceaccounts"], ["get", "impersonate"], [IMPERSONATED_SERVICE_ACCOUNT])
     write_state = [_rule("coordination.k8s.io", ["leases"], _READ + _WRITE), _rule("", ["secrets"], _READ + _WRITE)]
+    read_invalid_files = _rule("", ["configmaps"], ["get"], [INVALID_FILES_CONFIG_MAP])
+    write_invalid_files = _rule("", ["configmaps"], ["get", "create", "patch"], [INVALID_FILES_CONFIG_MAP])
     return [
         _role(PLATFORM_ROLE, "", [read_addons, _rule(ADDON_GROUP, addons, _WRITE), *read_cluster]),
         _role(PREVIEWER_ROLE, "", [read_addons, *read_cluster]),
-        _role(VIEWER_ROLE, "", [read_addons], {f"{RBAC_GROUP}/aggregate-to-view": "true"}),
-        _role(PLATFORM_ROLE, namespace, [*write_state, impersonate]),
+        _role(VIEWER_ROLE, "", [read_addons, read_invalid_files], {f"{RBAC_GROUP}/aggregate-to-view": "true"}),
+        _role(PLATFORM_ROLE, namespace, [*write_state, write_invalid_files, impersonate]),
         # The rule cannot name the Secrets, because the names of tombstones are not known in advance.
-        _role(PREVIEWER_ROLE, namespace, [_rule("", ["secrets"], ["get"]), impersonate]),
+        _role(PREVIEWER_ROLE, namespace, [_rule("", ["secrets"], ["get"]), read_invalid_files, impersonate]),
     ]
 
 

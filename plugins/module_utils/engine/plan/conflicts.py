@@ -75,13 +75,16 @@ class OwnershipIndex:
         }
 
     def is_removed(self, name: str) -> bool:
-        """Return True if the add-on's definition was removed."""
-        return self.intents.get(name) in REMOVED
+        """Return True if the add-on's definition was removed. A paused add-on stays until it is resumed."""
+        return self.intents.get(name) in REMOVED and not self.is_paused(name)
+
+    def is_paused(self, name: str) -> bool:
+        """Return True if the add-on has the pause annotation."""
+        return name in self.resources and self.resources[name].paused
 
     def is_suspended(self, name: str) -> bool:
-        """Return True if a rendered add-on is suspended or paused."""
-        paused = name in self.resources and self.resources[name].paused
-        return name in self.sources and (self.definitions[name].suspend or paused)
+        """Return True if the add-on is paused, or if it is rendered and suspended."""
+        return self.is_paused(name) or (name in self.sources and self.definitions[name].suspend)
 
     def describe_state(self, name: str) -> str:
         """Explain why an add-on cannot hand over its objects in this run. The text follows "which"."""

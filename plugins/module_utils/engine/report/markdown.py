@@ -195,7 +195,8 @@ def _build_intro(report: RunReport) -> Iterator[_Block]:
 
 def _format_headline(report: RunReport) -> str:
     pending = [addon for addon in report.addons if addon.pending]
-    failed = sum(1 for addon in report.addons if addon.result.error and not addon.plan) + len(report.definition_errors)
+    unplanned = [addon.result for addon in report.addons if not addon.plan]
+    failed = sum(1 for result in unplanned if result.error or result.preview_error) + len(report.definition_errors)
     sentences = []
     if pending:
         counts = _format_counts([item for addon in pending if addon.plan for item in addon.plan.items])
@@ -238,7 +239,7 @@ def _build_table(addons: list[AddonReport]) -> Iterator[_Block]:
         row = format_row(
             format_cell(addon.name, 63), format_cell(addon.phase, 20), *numbers, format_cell(addon.message, 120)
         )
-        is_notable = addon.pending or addon.result.error or addon.result.skip_reason
+        is_notable = addon.pending or addon.result.error or addon.result.skip_reason or addon.pause_expired
         yield _Block(row, _Priority.TABLE if is_notable else _Priority.UNCHANGED_ROW, "table row", separator="\n")
 
 
@@ -280,6 +281,8 @@ def _describe_addon(addon: AddonReport, show_digest: bool) -> Iterator[str]:
             )
     if result.phase == "Suspended" and addon.pending:
         yield f"**Suspended**: {format_code(result.message)}. The changes below are not applied until it is resumed."
+    if result.preview_error:
+        yield f"**Cannot preview the changes**: {format_code(result.preview_error)}"
     if result.skip_reason:
         yield f"**Skipped**: {format_code(str(result.skip_reason))}"
     if result.error and not (gate_reason and gate_reason.code is result.code):

@@ -21,6 +21,7 @@ class AddonReport:
     Attributes:
         plan: None if the add-on is orphaned, or could not be rendered or planned.
         warnings: The redacted render warnings.
+        pause_expired: True if the add-on is still paused after the end time of the pause.
     """
 
     name: str
@@ -31,6 +32,7 @@ class AddonReport:
     plan: Plan | None = None
     revision: str = ""
     warnings: Sequence[str] = field(default_factory=list)
+    pause_expired: bool = False
 
     @property
     def pending(self) -> bool:

@@ -6,6 +6,7 @@ import json
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from datetime import UTC, datetime
 from typing import Any
 
 from ...addon.helm_hooks import is_job_or_pod
@@ -17,11 +18,11 @@ from ...common.text import format_count, format_list, format_table, sanitize_lin
 from ..run.context import AddonContext, Run
 from ..run.workspace import REMOVED, Intent
 from .files import ReportFiles, try_write_file, write_reports
-from .model import AddonReport, RunReport, truncate_lines
+from .model import AddonReport, RunReport, get_pending_items, truncate_lines
 from .plan_json import build_plan_json, encode_reason
 
 COUNT_COLUMNS = ("created", "updated", "adopted", "unchanged", "pruned", "kept")
-FAIL_ON_CHOICES = ("Error", "Blocked", "OutOfSync", "unknown", "changes")
+FAIL_ON_CHOICES = ("Error", "Blocked", "OutOfSync", "unknown", "changes", "PauseExpired")
 
 _FAILURE_MESSAGES = {
     "Error": "{addons} failed",
@@ -29,6 +30,7 @@ _FAILURE_MESSAGES = {
     "OutOfSync": "{addons} out of sync",
     "unknown": "{addons} with objects that could not be checked",
     "changes": "{addons} with pending changes",
+    "PauseExpired": "{addons} with an expired pause",
     "finalize": "cannot write the status or release the lock of {addons}",
 }
 _MAX_MESSAGE_WIDTH = 80
@@ -92,17 +94,40 @@ def _summarize_addon(addon: AddonContext, *, detailed: bool) -> tuple[dict[str, 
         # A test run has no queue step to set the phase.
         result.set_reason("Error", addon.info.get_rejection(addon.name))
     needs_plan = detailed or addon.intent is Intent.UNINSTALL or (check_mode and result.pending)
-    plan = addon.directory.load_plan(addon.name) if needs_plan else None
-    row = addon.redact(_build_row(result, plan, addon.resource.phase, check_mode))
+    plan = addon.directory.load_plan(addon.name) if needs_plan or result.phase == "Suspended" else None
+    pause, now = addon.resource.pause, datetime.now(UTC)
+    expiry = pause.describe(now) if pause and pause.is_expired(now) else None
+    notes = [_describe_deferred_work(result, plan, addon.intent)] if result.phase == "Suspended" else []
+    if expiry and (result.error or result.skip_reason):
+        # In all other cases, the message already describes the pause.
+        notes.append(str(expiry))
+    row = addon.redact(_build_row(result, plan, addon.resource.phase, check_mode, notes))
     # Sanitize after redacting, because a truncated or joined secret is no longer recognized.
     row["message"] = sanitize_line(row["message"])
-    report = AddonReport(addon.name, row["phase"], row["reason"], row["message"], result, plan)
+    report = AddonReport(
+        addon.name, row["phase"], row["reason"], row["message"], result, plan, pause_expired=bool(expiry)
+    )
     if detailed and addon.bundle:
         report = replace(report, revision=addon.bundle.revision, warnings=addon.redact(addon.bundle.warnings))
     return row, report
 
 
-def _build_row(result: AddonResult, plan: Plan | None, previous_phase: str, check_mode: bool) -> dict[str, Any]:
+def _describe_deferred_work(result: AddonResult, plan: Plan | None, intent: Intent | None) -> str:
+    """Describe the work that a sync would do if the add-on were not suspended or paused."""
+    if intent in REMOVED:
+        return "the removal waits until the add-on is resumed"
+    if result.preview_error:
+        return f"cannot preview the changes: {result.preview_error}"
+    names = [str(item.key) for item in get_pending_items(plan)] if plan else []
+    return f"{format_count(len(names), 'change')} pending: {format_list(names, 2)}" if names else ""
+
+
+def _build_row(
+    result: AddonResult, plan: Plan | None, previous_phase: str, check_mode: bool, notes: Sequence[str]
+) -> dict[str, Any]:
+    if previous_phase == "Suspended":
+        # An add-on that is still suspended has that phase in its result, so this one was resumed since the last sync.
+        previous_phase = "Pending" if result.pending or result.skip_reason else "Synced"
     phase = result.phase or ("-" if result.resource_deleted else previous_phase)
     planned = Counter(result.planned_counts)
     counts = planned if check_mode else Counter(applied.action for applied in result.applied)
@@ -123,7 +148,7 @@ def _build_row(result: AddonResult, plan: Plan | None, previous_phase: str, chec
         "hook_runs": [{**hook.to_status(), "log": hook.log} for hook in result.hooks],
         "pod_logs": result.pod_logs,
         "reason": str(code or ""),
-        "message": "; ".join(filter(None, [result.finalize_error, message, *details])),
+        "message": "; ".join(filter(None, [result.finalize_error, message, *notes, *details])),
     }
 
 
@@ -225,7 +250,7 @@ def _format_section(title: str, lines: Sequence[str]) -> list[str]:
 
 def _list_failures(report: RunReport, fail_on: list[str]) -> list[str]:
     """Return one message per type of failure, such as `2 add-ons failed: c, d`."""
-    failures = {addon.name: _classify_failure(addon.result, fail_on) for addon in report.addons}
+    failures = {addon.name: _classify_failure(addon, fail_on) for addon in report.addons}
     messages = [
         f"{template.format(addons=format_count(len(names), 'add-on'))}: {', '.join(names)}"
         for failure, template in _FAILURE_MESSAGES.items()
@@ -234,11 +259,11 @@ def _list_failures(report: RunReport, fail_on: list[str]) -> list[str]:
     return [*messages, *report.definition_errors] if "Error" in fail_on else messages
 
 
-def _classify_failure(result: AddonResult, fail_on: list[str]) -> str | None:
+def _classify_failure(addon: AddonReport, fail_on: list[str]) -> str | None:
+    result = addon.result
     if result.finalize_error:
         return "finalize"
-    if result.skip_reason:
-        # The failed dependency is reported instead.
-        return None
-    conditions = {result.phase: bool(result.phase), "unknown": result.unknown_count > 0, "changes": result.pending}
+    outcomes = {result.phase: bool(result.phase), "unknown": result.unknown_count > 0, "changes": result.pending}
+    # For a skipped add-on, the failed dependency is reported instead of the outcome.
+    conditions = ({} if result.skip_reason else outcomes) | {"PauseExpired": addon.pause_expired}
     return next((name for name, applies in conditions.items() if applies and name in fail_on), None)

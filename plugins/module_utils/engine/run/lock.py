@@ -59,12 +59,17 @@ def release_lock(addon: AddonContext) -> None:
             result.set_finalize_error(error)
 
 
+def get_lock_name(addon: str) -> str:
+    """Return the name of an add-on's Lease in the state namespace."""
+    return f"addon-{addon}"
+
+
 def _build_lock(addon: AddonContext) -> LeaseLock:
     info = addon.info
     return LeaseLock(
         addon.connection.caller_client,
         info.options.state_namespace,
-        f"addon-{addon.name}",
+        get_lock_name(addon.name),
         f"{info.user}@{info.host} run {info.run_id}",
         math.ceil(addon.connection.timeouts.lock_duration),
         process_identity=info.process_identity,

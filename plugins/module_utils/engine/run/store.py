@@ -127,9 +127,15 @@ def apply_addon_resource(client: Client, manifest: Manifest) -> AddonResource:
     return AddonResource.from_manifest(live)
 
 
-def annotate_addon_resource(client: Client, name: str, annotations: Mapping[str, str | None]) -> AddonResource:
-    """Set annotations as `kubectl annotate` does, so that a sync does not remove them. None removes an annotation."""
-    patch = {"metadata": {"annotations": dict(annotations)}}
+def annotate_addon_resource(
+    client: Client, name: str, annotations: Mapping[str, str | None], resource_version: str = ""
+) -> AddonResource:
+    """Set annotations as `kubectl annotate` does, so that a sync does not remove them. None removes an annotation.
+
+    With `resource_version`, the request fails with a conflict if the resource has changed.
+    """
+    precondition = {"resourceVersion": resource_version} if resource_version else {}
+    patch = {"metadata": {"annotations": dict(annotations), **precondition}}
     return AddonResource.from_manifest(client.patch(f"{ADDONS_API_PATH}/{name}", patch, content_type=MERGE_PATCH).body)
 
 

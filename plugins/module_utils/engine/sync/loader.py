@@ -52,19 +52,37 @@ class DefinitionFiles:
 
 def load_definition_files(checkout: Checkout, path: str) -> DefinitionFiles:
     """Parse the YAML files in a directory of the checkout. Raise `RepositoryError` if it cannot be read."""
+    entries = list_definitions_directory(checkout, path)
+    files = parse_definition_files(read_definition_files(checkout, entries))
+    files.ignored = _list_ignored_entries(entries)
+    return files
+
+
+def list_definitions_directory(checkout: Checkout, path: str, *, missing_ok: bool = False) -> list[TreeEntry]:
+    """Return all entries of the definitions directory. Raise `RepositoryError` if it cannot be read."""
     if path.startswith("/") or ".." in PurePosixPath(path).parts:
         raise RepositoryError("addon_path must be a relative path inside addon_repo", subject=path)
+    if missing_ok and checkout.find_object_id(path) is None:
+        return []
     try:
-        entries = checkout.list_tree(path, recursive=False)
+        return checkout.list_tree(path, recursive=False)
     except RepositoryError as error:
         error.hint = error.hint or "set addon_path to the directory with the definition files. No add-on was removed"
         raise
+
+
+def read_definition_files(checkout: Checkout, entries: list[TreeEntry]) -> dict[TreeEntry, bytes]:
+    """Return the content of the entries that are definition files. A symbolic link has no content."""
     yaml_entries = [entry for entry in entries if _is_definition_file(entry)]
     contents = checkout.read_files(entry for entry in yaml_entries if entry.mode != SYMLINK_MODE)
-    files = DefinitionFiles(ignored=_list_ignored_entries(entries))
+    return {entry: contents.get(entry.path, b"") for entry in yaml_entries}
+
+
+def parse_definition_files(contents: Mapping[TreeEntry, bytes]) -> DefinitionFiles:
+    """Parse and validate the definition files of one directory."""
+    files = DefinitionFiles()
     paths_by_name: dict[str, list[str]] = defaultdict(list)
-    for entry in yaml_entries:
-        content = contents.get(entry.path, b"")
+    for entry, content in contents.items():
         try:
             definition = _parse_file(entry, content)
         except AddonError as error:

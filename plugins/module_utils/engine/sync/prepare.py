@@ -147,7 +147,9 @@ def _find_replan_cause(addon: AddonContext, plan: Plan) -> ReplanCause:
 def _is_removed_first(addon: AddonContext, dependent: str) -> bool:
     """Return True if this run removes a dependent before it uninstalls the add-on."""
     intent = addon.info.intents.get(dependent)
-    return intent is Intent.ORPHAN or (intent is Intent.UNINSTALL and bool(_load_runnable_plan(addon, dependent)))
+    if intent is Intent.ORPHAN:
+        return not addon.store.get(dependent).paused
+    return intent is Intent.UNINSTALL and bool(_load_runnable_plan(addon, dependent))
 
 
 def _load_runnable_plan(addon: AddonContext, other: str) -> Plan | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
 
 from ...addon.bundle import Bundle
 from ...addon.operation import OUTCOME_STARTED
@@ -58,12 +59,10 @@ def build_sync_queue(run: Run) -> SyncQueue:
             queue.to_reconcile.append(addon.name)
 
     for addon in map(run.get_addon, info.select(Intent.ORPHAN)):
-        hash_key = run.connection.hash_key
-        unreviewed = check_orphan_review(hash_key, addon.resource, run.directory.expected_plan)
         with addon.edit_result() as result:
-            result.set_reason("Error" if unreviewed else "Pending", unreviewed or Reason(Code.DEFINITION_REMOVED))
-            result.pending, result.digest = True, compute_orphan_digest(hash_key, addon.resource)
-        queue.to_reconcile.append(addon.name)
+            _record_removal(addon, result)
+        if result.pending or _is_status_outdated(addon):
+            queue.to_reconcile.append(addon.name)
 
     # Uninstalls come last, after the add-ons that depend on an uninstalled add-on or take over its objects.
     queue.to_reconcile.sort(key=lambda name: info.intents[name] is Intent.UNINSTALL)
@@ -72,25 +71,35 @@ def build_sync_queue(run: Run) -> SyncQueue:
 
 def get_suspend_reason(resource: AddonResource) -> Reason:
     """Return the reason of a suspended add-on: the pause annotation, or else the definition."""
-    if not resource.paused:
-        return Reason(Code.SUSPENDED)
-    return Reason(Code.PAUSED, note=f": {resource.paused_reason}" if resource.paused_reason else "")
+    return resource.pause.describe(datetime.now(UTC)) if resource.pause else Reason(Code.SUSPENDED)
 
 
 def _record_plan(addon: AddonContext, plan: Plan | None, result: AddonResult) -> None:
     """Set the phase if the plan already determines it. For all other plans, the reconcile steps set the phase."""
-    if plan is None:
+    if plan:
+        result.update_from_plan(plan)
+    if addon.is_suspended:
+        result.preview_error, result.pending = result.error, False
+        result.set_reason("Suspended", get_suspend_reason(addon.resource))
+    elif plan is None:
         if not result.error:
             result.set_reason("Error", PlanError("no plan exists"))
-        return
-    result.update_from_plan(plan)
-    if addon.is_suspended:
-        result.set_reason("Suspended", get_suspend_reason(addon.resource))
-        result.pending = False
     elif plan.gate.reason:
         result.set_reason("" if _is_inconclusive(plan) else GATE_PHASES[plan.gate.name], plan.gate.reason)
     elif plan.skipped_reason:
         result.set_reason("Error", plan.skipped_reason)
+
+
+def _record_removal(addon: AddonContext, result: AddonResult) -> None:
+    """Set the result of an add-on whose definition was removed without an uninstall request."""
+    hash_key, resource = addon.connection.hash_key, addon.resource
+    if resource.paused:
+        # Deleting the Addon resource would end the pause.
+        result.set_reason("Suspended", get_suspend_reason(resource))
+        return
+    unreviewed = check_orphan_review(hash_key, resource, addon.directory.expected_plan)
+    result.set_reason("Error" if unreviewed else "Pending", unreviewed or Reason(Code.DEFINITION_REMOVED))
+    result.pending, result.digest = True, compute_orphan_digest(hash_key, resource)
 
 
 def _is_inconclusive(plan: Plan) -> bool:
@@ -101,13 +110,14 @@ def _is_inconclusive(plan: Plan) -> bool:
 
 
 def _has_work(addon: AddonContext, plan: Plan, bundle: Bundle) -> bool:
+    is_preview_outdated = addon.resource.status.preview.get("digest") != plan.digest
     if addon.is_suspended:
-        return _is_status_outdated(addon)
+        return addon.resource.exists and (is_preview_outdated or _is_status_outdated(addon))
     if plan.gate.name == "preflight":
         # A sync checks again under the lock, so that a brief webhook outage does not skip the dependents.
         return not (_is_inconclusive(plan) and addon.info.check_mode)
     if plan.gate.name:
-        return addon.resource.status.preview.get("digest") != plan.digest or _is_status_outdated(addon)
+        return is_preview_outdated or _is_status_outdated(addon)
     return (
         plan.pending or not _is_recorded_as_synced(addon.resource, plan, bundle) or should_save_applied_revision(addon)
     )

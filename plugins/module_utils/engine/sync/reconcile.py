@@ -118,6 +118,8 @@ def _refresh_resource(addon: AddonContext) -> AddonResource:
 
 def _decide(addon: AddonContext, resource: AddonResource) -> ReconcileDecision:
     if addon.intent is Intent.ORPHAN:
+        if resource.paused:
+            return ReconcileDecision("suspended", get_suspend_reason(resource))
         if reason := check_orphan_review(addon.connection.hash_key, resource, addon.directory.expected_plan):
             raise PlanError(reason, addon=addon.name)
         return ReconcileDecision("removed", Reason(Code.DEFINITION_REMOVED))

@@ -35,6 +35,7 @@ from ..run.connection import save_credentials
 from ..run.store import build_bootstrap_error, list_addon_resources
 from ..run.workspace import REMOVED, Intent, RunDirectory, RunInfo, RunOptions
 from ..uninstall.request import resolve_uninstall_requests
+from .invalid_files import record_invalid_files
 from .loader import DefinitionFiles, check_definitions_directory, find_removed_addons, load_definition_files
 from .resources import get_cluster_uid, load_tombstones, reject_cluster_mismatches, update_addon_resources
 
@@ -188,6 +189,8 @@ def _initialize_run(
 
     reject_cluster_mismatches(info, resources)
     changed = update_addon_resources(client, checkout, info, files.valid, resources)
+    if not request.check_mode:
+        info.warnings += record_invalid_files(client, info, files.invalid)
     load_tombstones(client, info, resources)
     # A tombstone can come from another cluster too.
     reject_cluster_mismatches(info, resources)

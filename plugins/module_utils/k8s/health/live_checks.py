@@ -24,11 +24,20 @@ _SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node"
 
 
 class ReadinessChecker:
-    """A thread-safe readiness check. The `rules` of an add-on replace the built-in check for their kinds."""
+    """A thread-safe readiness check. The `rules` of an add-on replace the built-in check for their kinds.
+
+    `check_discovery` costs one request per CRD, and matters only right after the CRD was applied.
+    """
 
     def __init__(
-        self, client: Client, rules: Iterable[ReadyRule] = (), *, timeouts: Timeouts = DEFAULT_TIMEOUTS
+        self,
+        client: Client,
+        rules: Iterable[ReadyRule] = (),
+        *,
+        timeouts: Timeouts = DEFAULT_TIMEOUTS,
+        check_discovery: bool = True,
     ) -> None:
+        self._check_discovery = check_discovery
         self._timeouts = timeouts
         self._client = client
         self._rules = list(rules)
@@ -52,7 +61,7 @@ class ReadinessChecker:
             case ("", "PersistentVolumeClaim") if readiness.state == "waiting":
                 return self._check_unbound_pvc(manifest, readiness)
             case ("apiextensions.k8s.io", "CustomResourceDefinition") if readiness.state == "ready":
-                return self._check_crd_served(manifest)
+                return self._check_crd_served(manifest) if self._check_discovery else readiness
             case _ if readiness.state == "waiting" and is_workload(group_kind):
                 return self._check_pods(manifest, readiness)
         return readiness

@@ -37,12 +37,17 @@ _RULES = (
 )
 
 
-def parse_git_error(stderr: str) -> tuple[str, str]:
+def parse_git_error(stderr: str, action: str = "read") -> tuple[str, str]:
     """Return a one-line message, with credentials redacted, and a hint for the stderr of git or ssh."""
     lines = (_PREFIXES.sub("", line.strip()) for line in stderr.splitlines())
     first_line = next((line for line in lines if re.search(r"\w", line) and not _NOISE.match(line)), "git failed")
-    detail = "".join(character for character in first_line if character.isprintable())
+    _, message, hint = next(rule for rule in _RULES if re.search(rule[0], stderr))
+    return message or f"cannot {action} the repository: {redact_git_line(first_line)}", hint
+
+
+def redact_git_line(line: str) -> str:
+    """Remove credentials and control characters from a line of git's output, and limit its length."""
+    detail = "".join(character for character in line if character.isprintable())
     for pattern, replacement in _REDACTIONS:
         detail = pattern.sub(replacement, detail)
-    _, message, hint = next(rule for rule in _RULES if re.search(rule[0], stderr))
-    return message or f"cannot read the repository: {detail[:_MAX_MESSAGE_LENGTH].rstrip('.')}", hint
+    return detail[:_MAX_MESSAGE_LENGTH].rstrip(".")

@@ -62,6 +62,17 @@ def is_repository_url(repo: str) -> bool:
     return "://" in repo or (is_scp_like(repo) and not os.path.exists(repo))  # noqa: PTH110
 
 
+def check_repository_url(url: str) -> None:
+    """Raise `RepositoryError` if a URL is invalid, is insecure or contains credentials."""
+    # Do not include a rejected URL in the error, because it may contain a secret.
+    if problem := find_git_url_problem(url):
+        hint = "use a credential helper, an SSH key or http.extraHeader" if _USERINFO.search(url) else ""
+        hint = ", and ".join(filter(None, [problem.hint, hint]))
+        raise RepositoryError(problem.message, subject="repository URL", hint=hint)
+    if not is_repository_url(url):
+        raise RepositoryError("expected a URL, got a local path", subject="repository URL")
+
+
 def fetch_revision(
     url: str, revision: str, cache: CacheDirectory, timeout_seconds: int, on_progress: Callable[[str], None]
 ) -> Checkout:
@@ -76,17 +87,11 @@ def fetch_revision(
         RevisionError: The revision is invalid, missing or ambiguous.
         CacheError: The cache is unusable, or another run holds the lock for too long.
     """
-    # Do not include a rejected URL in the error, because it may contain a secret.
-    if problem := find_git_url_problem(url):
-        hint = "use a credential helper, an SSH key or http.extraHeader" if _USERINFO.search(url) else ""
-        hint = ", and ".join(filter(None, [problem.hint, hint]))
-        raise RepositoryError(problem.message, subject="repository URL", hint=hint)
-    if not is_repository_url(url):
-        raise RepositoryError("expected a URL, got a local path", subject="repository URL")
+    check_repository_url(url)
     if _INVALID_REVISION.search(revision):
         hint = "use a branch, a tag or a full commit ID"
         raise RevisionError(f"{revision!a} is not a valid revision", subject=url, hint=hint)
-    remote = _Remote.create(url, cache.path.resolve(), timeout_seconds)
+    remote = Remote.create(url, cache.path.resolve(), timeout_seconds)
     ref = _Ref(revision, revision) if COMMIT_ID_PATTERN.fullmatch(revision) else _resolve_ref(remote, revision)
     key = hashlib.sha256(url.encode()).hexdigest()
     with cache.lock(_CACHE_AREA, key, timeout_seconds, lambda: on_progress(f"waiting for another run to fetch {url}")):
@@ -103,7 +108,7 @@ def fetch_revision(
     return Checkout(clone, "", commit, bare=True)
 
 
-class _GitError(RepositoryError):
+class GitError(RepositoryError):
     """A git command failed. `stderr` is not redacted."""
 
     def __init__(self, url: str, stderr: str) -> None:
@@ -121,7 +126,7 @@ class _Ref:
 
 
 @dataclass(frozen=True, slots=True)
-class _Remote:
+class Remote:
     """A remote repository and the git settings for accessing it."""
 
     url: str
@@ -131,7 +136,7 @@ class _Remote:
     config: Mapping[str, str]
 
     @classmethod
-    def create(cls, url: str, work_dir: Path, timeout_seconds: int) -> _Remote:
+    def create(cls, url: str, work_dir: Path, timeout_seconds: int) -> Remote:
         """Configure git to use only safe transports, never prompt, and ignore repositories above `work_dir`."""
         environment = {
             name: value for name, value in build_git_environment().items() if not _TRACE_VARIABLE.fullmatch(name)
@@ -164,7 +169,7 @@ class _Remote:
             # An SSH control master or a credential cache daemon must outlive the command.
             with run_subprocess(command, limits, environment=self.environment, keep_children=True) as process:
                 if process.returncode != 0:
-                    raise _GitError(self.url, process.stderr)
+                    raise GitError(self.url, process.stderr)
                 return process.read_stdout(_MAX_OUTPUT_BYTES).decode("utf-8", "replace")
         except ProcessStartError as error:
             raise build_git_start_error(error) from error
@@ -181,7 +186,7 @@ class _Remote:
         return {name: object_id for object_id, _, name in (line.partition("\t") for line in lines)}
 
 
-def _resolve_ref(remote: _Remote, revision: str) -> _Ref:
+def _resolve_ref(remote: Remote, revision: str) -> _Ref:
     if revision in ("", "HEAD"):
         head = remote.list_refs(patterns=("HEAD",)).get("HEAD")
         if head is None:
@@ -221,7 +226,7 @@ def _find_complete_commit(clone: Path, name: str) -> str | None:
     return None
 
 
-def _update_clone(clones_dir: Path, ref: _Ref, remote: _Remote) -> tuple[Path, str]:
+def _update_clone(clones_dir: Path, ref: _Ref, remote: Remote) -> tuple[Path, str]:
     """Fetch a ref into the current clone. If that fetch fails, replace the current clone with a new clone.
 
     A replaced clone is kept for a day, because another run may still be reading it.
@@ -236,7 +241,7 @@ def _update_clone(clones_dir: Path, ref: _Ref, remote: _Remote) -> tuple[Path, s
             if path.is_dir() and path.resolve() != clone:
                 shutil.rmtree(path, ignore_errors=True)
     if current_link.exists():
-        with contextlib.suppress(_GitError):
+        with contextlib.suppress(GitError):
             if commit := _fetch(clone, ref, remote):
                 return clone, commit
     clone = Path(tempfile.mkdtemp(prefix="clone-", dir=clones_dir))
@@ -256,14 +261,14 @@ def _update_clone(clones_dir: Path, ref: _Ref, remote: _Remote) -> tuple[Path, s
     return clone, commit
 
 
-def _fetch(clone: Path, ref: _Ref, remote: _Remote) -> str | None:
+def _fetch(clone: Path, ref: _Ref, remote: Remote) -> str | None:
     """Fetch a ref and return its commit ID, or None if the commit is still missing or incomplete."""
     # Hash the name, because git cannot store the refs `a` and `a/b` at the same time.
     local_ref = f"refs/fetched/{hashlib.sha256(ref.name.encode()).hexdigest()}"
     try:
         remote.run(*_FETCH, "--depth=1", "--", remote.url, f"+{ref.name}:{local_ref}", clone=clone)
         commit = _find_complete_commit(clone, local_ref)
-    except _GitError as error:
+    except GitError as error:
         if _OBJECT_NOT_FOUND.search(error.stderr):
             raise _build_missing_commit_error(ref, remote) from error
         if not _FULL_FETCH_REQUIRED.search(error.stderr):
@@ -278,7 +283,7 @@ def _fetch(clone: Path, ref: _Ref, remote: _Remote) -> str | None:
     return commit
 
 
-def _build_missing_commit_error(ref: _Ref, remote: _Remote) -> RevisionError:
+def _build_missing_commit_error(ref: _Ref, remote: Remote) -> RevisionError:
     return RevisionError(f"commit {ref.name} not found", subject=remote.url, hint=_PUSH_HINT)
 
 

@@ -10,7 +10,7 @@ import os
 import re
 import subprocess
 import tempfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
@@ -50,7 +50,7 @@ class Checkout:
         root: The top-level directory of the repository.
         prefix: The directory that all paths are relative to. It is empty or ends with a slash.
         commit: The full commit ID.
-        bare: True if the repository has no working tree. The prefix is then empty.
+        bare: True if the repository has no working tree.
     """
 
     root: Path
@@ -122,6 +122,13 @@ class Checkout:
         # A branch that forked before `since` may have deleted an outdated version of the file.
         return None if forked_earlier and blob != self.find_object_id_at(since, path) else blob
 
+    def has_changed_line(self, path: str, pattern: str) -> bool:
+        """Return True if any commit added or removed a line under `path` that matches a POSIX regular expression."""
+        pathspec = f":(literal){self._add_prefix(path) or '.'}"
+        return bool(
+            self._run_text("log", "-1", "--format=%H", "--no-textconv", f"-G{pattern}", self.commit, "--", pathspec)
+        )
+
     def list_tree(self, path: str, *, recursive: bool, exact_names: bool = False) -> list[TreeEntry]:
         """Return the entries of a directory, sorted by path.
 
@@ -185,13 +192,21 @@ class Checkout:
         return run_git_text(self.root, *arguments, bare=self.bare)
 
 
-def run_git(directory: Path, *arguments: str, bare: bool = False, stdin: IO[bytes] | None = None) -> bytes:
+def run_git(
+    directory: Path,
+    *arguments: str,
+    bare: bool = False,
+    stdin: IO[bytes] | None = None,
+    variables: Mapping[str, str] | None = None,
+) -> bytes:
     """Run a local git command and return its stdout. With `bare`, git does not search the parent directories.
+
+    `variables` are added to the environment.
 
     Raises:
         RepositoryError: git failed. The message is the first line of its stderr.
     """
-    with _run_git_process(directory, *arguments, bare=bare, stdin=stdin) as process:
+    with _run_git_process(directory, *arguments, bare=bare, stdin=stdin, variables=variables) as process:
         try:
             output = process.read_stdout(_MAX_OUTPUT_BYTES)
         except OutputTooLargeError:
@@ -245,10 +260,13 @@ def build_ambiguous_revision_error(subject: str, revision: str, refs: Iterable[s
 
 
 @contextmanager
-def _run_git_process(directory: Path, *arguments: str, bare: bool, stdin: IO[bytes] | None) -> Iterator[ProcessResult]:
+def _run_git_process(
+    directory: Path, *arguments: str, bare: bool, stdin: IO[bytes] | None, variables: Mapping[str, str] | None = None
+) -> Iterator[ProcessResult]:
     command, limits = build_git_command(directory, *arguments, bare=bare), ProcessLimits(_TIMEOUT_SECONDS)
+    environment = {**build_git_environment(), **(variables or {})}
     try:
-        with run_subprocess(command, limits, environment=build_git_environment(), stdin=stdin) as process:
+        with run_subprocess(command, limits, environment=environment, stdin=stdin) as process:
             yield process
     except ProcessStartError as error:
         raise build_git_start_error(error) from error

@@ -21,10 +21,10 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.auth im
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.discovery import ApiResource
 from tests.component.engine.fake_cluster import FakeCluster
 from tests.component.gitops import Repository, git_settings
-from tests.component.tools.git.git_server import GitServer
 from tests.support.certificates import create_server_tls_context, generate_self_signed
 from tests.support.chart_repository import ChartRepository
 from tests.support.fake_run import FakeRun, make_config_map
+from tests.support.git_server import GitServer
 from tests.support.logging_proxy import LoggingProxy
 
 DOMAIN = "proxy-only.test"

@@ -26,7 +26,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.remot
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import Checkout
 from tests.component.gitops import Repository, git_settings
 from tests.component.time_limits import expire_when
-from tests.component.tools.git.git_server import GitServer
+from tests.support.git_server import GitServer
 
 ROOT = Path(__file__).parents[4]
 CREDENTIALS = "deploy:hunter2-hunter2"

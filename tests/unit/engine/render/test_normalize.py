@@ -80,6 +80,7 @@ RBAC, CRD = "rbac.authorization.k8s.io/v1", "apiextensions.k8s.io/v1"
         ("ClusterRoleBinding", RBAC, "rendimiento-addons", ""),
         ("ServiceAccount", "v1", "rendimiento-addons", "state"),
         ("Secret", "v1", "addon-key", "state"),
+        ("ConfigMap", "v1", "rendimiento-addons-invalid-files", "state"),
         ("Secret", "v1", "addon-db-tombstone", "state"),
         ("Secret", "v1", "addon-db-applied", "state"),
         ("Lease", "coordination.k8s.io/v1", "addon-db", "state"),

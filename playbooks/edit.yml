@@ -1,0 +1,28 @@
+---
+- name: Edit an add-on
+  hosts: localhost
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Commit the changed definition
+      diff: true
+      rendimiento.addons.addon_edit:
+        name: "{{ addon_name | default('') }}"
+        version: "{{ addon_version | default(omit, true) }}"
+        values: "{{ addon_chart_values | default(omit, true) }}"
+        values_file: "{{ addon_chart_values_file | default(omit, true) }}"
+        set: "{{ addon_set | default(omit, true) }}"
+        unset: "{{ addon_unset | default(omit, true) }}"
+        not_secret: "{{ addon_not_secret | default(omit, true) }}"
+        repo: "{{ addon_repo | default('') }}"
+        revision: "{{ addon_revision | default(omit, true) }}"
+        path: "{{ addon_path | default(omit, true) }}"
+        branch: "{{ addon_branch | default(omit, true) }}"
+        push: "{{ addon_push | default('') | string | default(omit, true) }}"
+        commit_message: "{{ addon_commit_message | default(omit, true) }}"
+        reason: "{{ addon_reason | default(omit, true) }}"
+        author_name: "{{ addon_author_name | default(omit, true) }}"
+        author_email: "{{ addon_author_email | default(omit, true) }}"
+        started_by: "{{ addon_started_by | default(omit, true) }}"
+        command_timeout: "{{ addon_command_timeout | default(omit, true) }}"
+        cache_dir: "{{ addon_cache_dir | default(omit, true) }}"

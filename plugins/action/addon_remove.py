@@ -1,0 +1,15 @@
+"""The action plugin of `addon_remove`."""
+
+from __future__ import annotations
+
+from typing import ClassVar
+
+from ..module_utils.entry_points.base import EntryPoint
+from ..module_utils.entry_points.commands import addon_remove
+from ..plugin_utils._action import AddonAction
+
+
+class ActionModule(AddonAction):
+    """Run `addon_remove` in the controller process if possible."""
+
+    ENTRY_POINT: ClassVar[EntryPoint] = addon_remove

@@ -1,0 +1,1 @@
+"""The catalog: ready-made add-on definitions with typed fields."""

@@ -1,0 +1,1 @@
+"""Report the state of add-ons, using only read requests."""

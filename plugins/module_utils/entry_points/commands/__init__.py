@@ -1,0 +1,1 @@
+"""The entry points of the modules that playbooks call on their own."""

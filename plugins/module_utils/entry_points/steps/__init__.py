@@ -1,0 +1,1 @@
+"""The entry points of the modules that the role runs in a sync."""
