@@ -225,6 +225,26 @@ def test_stops_what_a_running_sync_applies(engine: Engine, kube: Kube, sync_time
     assert replicas(kube, "new", name) == 1
 
 
+def test_autoscaler_gets_its_field_back_after_a_conflict(
+    engine: Engine, kube: Kube, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    name = "storm-conflict"
+    engine.repository.addon(name, workload("app"))
+    engine.sync().assert_synced()
+    kube.patch("deployment", "app", {"spec": {"replicas": 2}}, name, subresource="scale", manager="autoscaler")
+    before, numbers, patch = snapshot([kube.get("deployment", "app", name)]), count(), Client.patch
+    shut_down(engine, name=[name]).assert_succeeded()
+
+    def patch_after_a_status_write(client: Client, path: str, body: object, **options: Any) -> object:
+        if path.endswith("/app") and next(numbers) == 0:
+            kube.patch("deployment", "app", {"status": {"collisionCount": 1}}, name, subresource="status")
+        return patch(client, path, body, **options)
+
+    monkeypatch.setattr(Client, "patch", patch_after_a_status_write)
+    start_up(engine).assert_succeeded()
+    assert snapshot([kube.get("deployment", "app", name)]) == before
+
+
 def test_concurrent_storm_is_rejected(engine: Engine, kube: Kube) -> None:
     engine.repository.addon("storm-locked", workload("app"))
     engine.sync().assert_synced()

@@ -15,7 +15,6 @@ from ...k8s.api.errors import ApiError
 from ...k8s.manifest.fieldpath import MISSING, get_field
 from ...k8s.manifest.objects import GroupKind, Manifest, as_dict_list
 from ...k8s.ssa.managed_fields import ManagedFieldsEntry, find_field_owners, merge_field_trees
-from ...k8s.ssa.patch import patch_managed_fields
 
 FieldManager = dict[str, Any]
 """An entry of `managedFields` without its `fieldsV1`."""
@@ -67,6 +66,9 @@ class Switch:
 
         A write takes the field from its managers, and scaling to zero leaves it with no manager at all. A sync needs
         the managers in order to recognize an autoscaler and to remove a field that is no longer in the source.
+
+        Raises:
+            ApiError: The object changed after `live` was read.
         """
         current = live["metadata"].get("managedFields") or []
         entries = [dict(entry) for entry in current if entry.get("manager") != STORM_FIELD_MANAGER]
@@ -79,7 +81,9 @@ class Switch:
                 # The API server drops an entry when it loses its last field, as the entry of an autoscaler does.
                 entries.append({**manager, "fieldsV1": fields})
         if entries != current:
-            patch_managed_fields(client, api_path, live, entries)
+            metadata = {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": entries}
+            query = {"fieldManager": STORM_FIELD_MANAGER}
+            client.patch(api_path, {"metadata": metadata}, content_type=MERGE_PATCH, query=query)
 
 
 _SWITCHES: dict[GroupKind, Switch] = {
