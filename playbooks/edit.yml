@@ -18,7 +18,7 @@
         revision: "{{ addon_revision | default(omit, true) }}"
         path: "{{ addon_path | default(omit, true) }}"
         branch: "{{ addon_branch | default(omit, true) }}"
-        push: "{{ addon_push | default('') | string | default(omit, true) }}"
+        push: "{{ addon_push | default(omit) }}"
         commit_message: "{{ addon_commit_message | default(omit, true) }}"
         reason: "{{ addon_reason | default(omit, true) }}"
         author_name: "{{ addon_author_name | default(omit, true) }}"

@@ -14,7 +14,8 @@ options:
       - For a checkout, the commit is built on the branch of the same name on the remote. The module never pushes your
         own commits, and never changes uncommitted or staged files. It then fast-forwards the checkout, or warns if that
         is not possible.
-      - If the checkout has no remote, the module only commits.
+      - The module uses the branch's own remote, or else C(origin). It ignores C(remote.pushDefault). If the checkout
+        has no remote, the module only commits.
     type: str
     required: true
   revision:
@@ -76,6 +77,8 @@ options:
     default: ''
 notes:
   - If another push changes the branch first, the module repeats the change on the new head. It never uses force.
+  - The module rejects Ansible Vault data in the definition and the commit message. It cannot detect a decrypted value
+    that a template joins with other text, changes with a filter, or reads with a lookup.
   - Commits are signed if C(commit.gpgSign) is set. Local git hooks do not run.
   - Check mode does not push, so it cannot detect a protected branch or missing write permissions.
 requirements:
@@ -103,10 +106,12 @@ options:
     default: ''
   set:
     description:
-      - Definition fields to set, by dotted path. Write a dot in a key as C(\.).
-      - Accepts a map, a string such as V(prune=true,values.image.tag=1.10), or a list of C(PATH=VALUE) strings.
-      - In C(PATH=VALUE), a Helm value is a number or a boolean only if it is written as in JSON and does not replace a
-        string. Use brackets for a list.
+      - Definition fields to set, by dotted path. Existing keys, annotations, labels and node selectors can contain
+        dots. In any other new key, write a dot as C(\.).
+      - Accepts a map, a list of C(PATH=VALUE) strings, or one string with commas or newlines between them, such as
+        V(prune=true,values.image.tag=1.10).
+      - In C(PATH=VALUE), a Helm value that replaces a string or a list keeps that type. A new value is a number only if
+        it is written as in JSON, and a boolean only if it is V(true) or V(false). Use brackets for a new list.
     type: raw
   unset:
     description:

@@ -74,7 +74,7 @@ commit:
   type: str
   sample: 22f9cc88813e7ec11c0fe2eefb3d45faa1f1d6bc
 diff:
-  description: The change to the definition file, with placeholders for values that look like secrets.
+  description: The name of the deleted file. Its content is not shown, because it may contain secrets.
   returned: success
   type: list
   elements: dict

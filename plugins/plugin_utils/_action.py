@@ -26,6 +26,7 @@ from ansible.module_utils.errors import UnsupportedError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
+from ..module_utils.commands.edit.fields import build_vault_error
 from ..module_utils.common.errors import AddonError, CredentialError, OptionError
 from ..module_utils.entry_points.base import (
     EntryPoint,
@@ -39,6 +40,7 @@ from ..module_utils.entry_points.options import FILE_OPTIONS, validate_argument_
 from ..module_utils.entry_points.signals import handle_interrupts
 from ..module_utils.k8s.api.kubeconfig import VAULT_HEADER, reject_inline_kubeconfig
 from ._variables import check_variables
+from ._vault import contains_vaulted_data
 
 display = Display()
 
@@ -49,10 +51,12 @@ class AddonAction(ActionBase):
     Attributes:
         ENTRY_POINT: The file in `module_utils/entry_points`.
         CONSTRAINTS: Further arguments for the argument validation, such as `required_if`.
+        PUBLIC_OPTIONS: The options that must not contain data from Ansible Vault, because the module commits them.
     """
 
     ENTRY_POINT: ClassVar[EntryPoint]
     CONSTRAINTS: ClassVar[dict[str, Any]] = {}
+    PUBLIC_OPTIONS: ClassVar[tuple[str, ...]] = ()
 
     _supports_check_mode = True
     _supports_async = False
@@ -62,8 +66,10 @@ class AddonAction(ActionBase):
         super().run(tmp, task_vars)
         try:
             reject_inline_kubeconfig(self._task.args.get("kubeconfig") or "")
+            self._reject_vaulted_options()
         except AddonError as error:
             return self._fail_with_secret_argument(error)
+        self._omit_unanswered_options()
         try:
             self._check_variables(task_vars or {})
             validate_argument_types(self.ENTRY_POINT.ARGUMENT_SPEC, self._task.args)
@@ -77,6 +83,20 @@ class AddonAction(ActionBase):
         for line in result.pop("report", []):
             display.display(line)
         return result
+
+    def _reject_vaulted_options(self) -> None:
+        for name in self.PUBLIC_OPTIONS:
+            if contains_vaulted_data(self._task.args.get(name)):
+                raise build_vault_error(f"option {name}")
+
+    def _omit_unanswered_options(self) -> None:
+        """Omit booleans and integers that are an empty string, which an AWX survey sends for an unanswered question.
+
+        A playbook cannot use `default(omit, true)` for these options, because that also omits false and 0.
+        """
+        for name, spec in self.ENTRY_POINT.ARGUMENT_SPEC.items():
+            if spec["type"] in ("bool", "int") and self._task.args.get(name) == "":
+                del self._task.args[name]
 
     def _check_variables(self, task_vars: dict[str, Any]) -> None:
         # The task that started the run has already checked the variables for its steps.

@@ -37,7 +37,7 @@ def check_variables(task_file: Path, variables: Mapping[str, object], extra_name
         extra_names: The names of the variables from `--extra-vars`.
 
     Raises:
-        OptionError: A variable is misspelled, or it selects add-ons only in other playbooks.
+        OptionError: A variable is misspelled, or ignoring it would change the wrong add-ons or fields.
     """
     if task_file.resolve().parent not in (_PLAYBOOKS, _ROLE_TASKS):
         return
@@ -51,6 +51,7 @@ def check_variables(task_file: Path, variables: Mapping[str, object], extra_name
         )
     if task_file.stem not in _HARMLESS_WITHOUT_NAME:
         _check_selection(_list_references(task_file), variables)
+    _check_definition(_list_references(task_file), {name for name in extra_names if _is_set(variables.get(name))})
 
 
 def load_known_variables() -> set[str]:
@@ -90,6 +91,18 @@ def _check_selection(read: Collection[str], variables: Mapping[str, object]) -> 
         raise OptionError(
             f"{ignored} does not select add-ons in this playbook (did you mean {selectors[0]}?)",
             hint=f"set {selectors[0]}, or remove {ignored}",
+        )
+
+
+def _check_definition(read: set[str], given: set[str]) -> None:
+    """Reject a variable that describes a new definition if the task sets fields but ignores that variable."""
+    if "addon_set" not in read:
+        return
+    # The catalog directories are a setting that users keep in their shared file.
+    if ignored := given & _list_references(_PLAYBOOKS / "install.yml") - read - {"addon_catalog_dirs"}:
+        raise OptionError(
+            f"only the install playbook supports {', '.join(sorted(ignored))}",
+            hint="use addon_set, for example addon_set=namespace=web,values.volume.size=10Gi",
         )
 
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible.parsing.vault import VaultLib, VaultSecret
 
 from local_cluster import Cluster
 from tests.support.ansible_driver import Ansible
@@ -15,6 +17,7 @@ from tests.support.engine import Engine
 from tests.support.hosted_repository import AUTHOR, HostedRepository
 from tests.support.identities import IMPERSONATED_USER
 from tests.support.kube import Kube
+from tests.support.objects import config_map
 
 NAME = "edits-greeter"
 TEMPLATE = """\
@@ -98,3 +101,35 @@ def test_git_log_tells_story_of_addon(
     assert writes.for_object("configmaps", "greeter").users() == {IMPERSONATED_USER}
     assert {write.caller for write in writes} == {"platform"}
     assert ansible.list_leftover_files() == []
+
+
+@pytest.mark.long
+def test_rejects_vaulted_values_but_accepts_vaulted_repository(engine: Engine, tmp_path: Path) -> None:
+    def encrypt(text: str) -> str:
+        return str(VaultLib().encrypt(text, VaultSecret(b"password")).decode())
+
+    password, inline, encrypted = (tmp_path / name for name in ("password", "inline.yml", "encrypted.yml"))
+    password.write_text("password")
+    inline.write_text(f"inline: !vault {json.dumps(encrypt('hunter1'))}\nnested: {{a: ['{{{{ inline }}}}']}}\n")
+    encrypted.write_text(encrypt(f"word: hunter2\nmap: {{a: hunter3}}\npin: 1234\nrepo: {engine.repository.path}\n"))
+    engine.repository.addon(NAME, config_map("app"))
+    target = {"repo": "{{ repo }}", "path": engine.repository.addon_path, "name": NAME, **AUTHOR}
+    rejected: list[dict[str, Any]] = [
+        {"values": {"a": "{{ inline }}"}},
+        {"values": "{{ nested }}"},
+        {"values": "{{ map }}"},
+        {"values": {"a": "{{ pin }}"}},
+        {"set": {"values.a": "{{ word }}"}},
+    ]
+    tasks = [
+        {"rendimiento.addons.addon_edit": target | options, "ignore_errors": True}
+        for options in (*rejected, {"set": "suspend=true", "push": ""})
+    ]
+
+    run = Ansible(engine).play(
+        tasks, f"--vault-password-file={password}", f"-e@{inline}", keywords={"vars_files": [str(encrypted)]}
+    )
+
+    assert [result.get("reason") for _, result in run.results] == ["SecretInDefinition"] * len(rejected) + [None]
+    assert run.changed == 1
+    assert "hunter" not in run.output

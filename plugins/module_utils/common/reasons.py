@@ -231,6 +231,7 @@ class Code(StrEnum):
     UNINSTALLED = "Uninstalled", "uninstalled: deleted {deleted}, kept {kept}"
     UNINSTALLING = "Uninstalling", "uninstall in progress"
     UNINSTALL_PENDING = "UninstallPending", "uninstall pending"
+    WAITING_FOR_STORM = "WaitingForStorm", "not installed until the storm ends"
 
     # A storm skips a workload or an add-on.
     EXCLUDED = "Excluded", "keeps running because it is in addon_storm_keep"
@@ -245,6 +246,10 @@ class Code(StrEnum):
     CONTROLLED_WORKLOAD = (
         "ControlledWorkload",
         "not scaled because {controller} controls it and would undo the change. Stop the owner instead",
+    )
+    NOT_SELECTED = (
+        "NotSelected",
+        "uses PVC {claims} in the namespace of the add-on, but is not selected. List it in addon_storm_workloads",
     )
     NOT_STOPPABLE = "NotStoppable", "has no scale subresource, and its pods use PVC {claims}. Stop it manually"
     PODS_RUNNING = "PodsRunning", "still running: {pods}"

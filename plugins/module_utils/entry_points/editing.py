@@ -38,6 +38,12 @@ FIELDS_SPEC: dict[str, Any] = {
     "not_secret": {"type": "list", "elements": "str", "default": [], "no_log": False},
 }
 
+COMMITTED_OPTIONS = (
+    *("values", "set", "fields", "version", "namespace", "chart", "chart_repo", "git_path", "git_repo"),
+    *("commit_message", "reason"),
+)
+"""The options whose content ends up in a definition file or a commit message."""
+
 
 @contextmanager
 def open_destination(parameters: Parameters, invocation: Invocation) -> Iterator[tuple[Branch, CommitOptions]]:
@@ -83,17 +89,17 @@ def require_name(parameters: Parameters) -> str:
 
 
 def build_diff(outcome: Outcome, invocation: Invocation) -> list[dict[str, str]]:
-    """Build the diff of the definition file."""
+    """Build the diff of the changed fields."""
     if not (outcome.file and invocation.diff_mode):
         return []
     if outcome.diff is None:
-        return [{"prepared": f"{sanitize_line(outcome.file)}: not shown because secrets in it cannot be redacted\n"}]
+        return [{"prepared": f"{sanitize_line(outcome.file)}: deleted\n"}]
     before, after = outcome.diff
     return [{"before_header": outcome.file, "after_header": outcome.file, "before": before, "after": after}]
 
 
-def format_outcome(outcome: Outcome, effect: str) -> list[str]:
-    """Format the commit and the next step. `effect` completes the sentence "The next sync ..."."""
+def format_outcome(outcome: Outcome) -> list[str]:
+    """Format the commit and the next step."""
     branch = outcome.branch
     verb, past_verb = ("push", "Pushed") if branch.remote_name else ("commit", "Committed")
     if not outcome.file:
@@ -103,5 +109,6 @@ def format_outcome(outcome: Outcome, effect: str) -> list[str]:
     pull_request = f"Open a pull request to merge {branch.name} into {branch.base}."
     return [
         sanitize_line(f"{past_verb} {outcome.commit[:7]} to {branch.title}: {outcome.subject}"),
-        sanitize_line(pull_request if branch.is_proposal else f"The next sync {effect}."),
+        sanitize_line(pull_request if branch.is_proposal else f"The next sync {outcome.effect}."),
+        *outcome.notes,
     ]

@@ -59,7 +59,7 @@ def test_requests_uninstall_before_push_and_is_idempotent(site: Site) -> None:
 
     assert site.uninstall(check=True)["changed"]
     assert site.request is None
-    assert site.uninstall()["changed"]
+    assert "mark_uninstall" in site.uninstall()["report"][-1]
     assert requests_at_push == [blob]
 
     site.engine.sync().assert_succeeded()
@@ -105,7 +105,7 @@ def test_keeps_request_if_outcome_is_unknown_and_rerun_completes(site: Site) -> 
 
 @pytest.mark.long
 def test_request_of_proposal_blocks_plain_removal_and_applies_after_merge(site: Site) -> None:
-    assert "mark_uninstall" in site.uninstall(branch="proposal")["warnings"][0]
+    assert "mark_uninstall" in site.uninstall(branch="proposal")["report"][-1]
     assert site.remove()["reason"] == "EditBlocked"
     site.engine.sync().assert_succeeded()
     assert is_running(site.kube, site.name)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 from typing import Any
@@ -13,6 +14,7 @@ import pytest
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
 from ansible_collections.rendimiento.addons.plugins.module_utils.entry_points.commands import addon_pause
 from ansible_collections.rendimiento.addons.plugins.module_utils.k8s.api.client import Client
+from tests.integration.apply.webhooks import dead_service, webhook
 from tests.integration.storm.storms import (
     STATE_NAMESPACE,
     StormRun,
@@ -29,8 +31,8 @@ from tests.integration.storm.storms import (
 from tests.support.audit import Audit
 from tests.support.engine import Engine
 from tests.support.identities import grant, rule, service_account_user
-from tests.support.kube import Kube, Object, wait_until
-from tests.support.objects import custom_resource, deployment, persistent_volume, persistent_volume_claim
+from tests.support.kube import Kube, KubeError, Object, wait_until
+from tests.support.objects import config_map, custom_resource, deployment, persistent_volume, persistent_volume_claim
 from tests.support.timeouts import FAST_TIMEOUTS
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("_end_storm")]
@@ -67,9 +69,13 @@ def test_failing_workloads_do_not_stop_the_others(engine: Engine, kube: Kube) ->
     objects = workload("fine"), forgetful, custom_resource(group, "Quorum", "quorum", size=3)
     agent = workload("agent", kind="DaemonSet", claim="data")
     engine.repository.addon(name, *objects, agent, *volume(name), dependsOn=["storm-mixed-operator"])
+    engine.repository.addon("storm-mixed-disks", workload("driver"), category="storage")
     engine.sync().assert_synced()
     kube.create(owned_by(workload("child"), kube.get("pv", name)), namespace=name)
-    selection = {"name": [name, "storm-mixed-operator", "storm-typo"], "workloads": [f"Deployment/{name}/child", "x"]}
+    selection = {
+        "name": [name, "storm-mixed-operator", "storm-mixed-disks", "storm-typo"],
+        "workloads": [f"Deployment/{name}/child", "x"],
+    }
 
     preview, run = shut_down(engine, check=True, **selection), shut_down(engine, **selection)
 
@@ -84,6 +90,7 @@ def test_failing_workloads_do_not_stop_the_others(engine: Engine, kube: Kube) ->
         "StatefulSet storm-mixed/forgetful": Code.SCALING_DELETES_PVCS,
         "Quorum storm-mixed/quorum": Code.CLUSTER_ERROR,
         "Deployment storm-mixed-operator/operator": Code.STILL_NEEDED,
+        "Deployment storm-mixed-disks/driver": Code.STILL_NEEDED,
     }
     assert any(f"PersistentVolume {name}" in entry["message"] for entry in run.result["failures"])
     assert start_up(engine).assert_succeeded().written == ["Deployment storm-mixed/fine"]
@@ -109,7 +116,8 @@ def test_stuck_pod_and_attached_volume_delay_only_the_storage(engine: Engine, ku
     }
     kube.patch("pod", pod, {"metadata": {"finalizers": None}}, name)
     # The pods are gone, so only the saved state links the volume to the workload.
-    assert shut_down(engine, timeout=0, **selection).reasons["StatefulSet storm-stuck/db"] == Code.VOLUMES_ATTACHED
+    narrower = shut_down(engine, timeout=0, name=["storm-disks"])
+    assert (narrower.reasons["StatefulSet storm-stuck/db"], narrower.written) == (Code.VOLUMES_ATTACHED, [])
     kube.delete("volumeattachment", name)
     assert shut_down(engine, **selection).assert_succeeded().written == ["Deployment storm-disks/driver"]
     assert start_up(engine).assert_succeeded().written[0] == "Deployment storm-disks/driver"
@@ -129,9 +137,10 @@ def test_operator_found_by_rbac_keeps_running_for_a_resource_outside_the_storm(e
     kube.create(owned_by(workload("shop", kind="StatefulSet", claim="data"), database), namespace=name)
     wait_until(lambda: kube.list("pod", "app=shop", name), "the database has a pod")
 
-    run = shut_down(engine, name=[name]).assert_succeeded()
-    assert run.reasons == {"Deployment storm-rbac/operator": Code.STILL_NEEDED}
-    assert "Database storm-rbac/shop" in run.result["warnings"][0]
+    assert shut_down(engine, name=[name]).reasons == {
+        "Deployment storm-rbac/operator": Code.STILL_NEEDED,
+        "Database storm-rbac/shop": Code.NOT_SELECTED,
+    }
 
     # No operator runs here, so the pod stays until the test scales the StatefulSet.
     selection = {"name": [name], "workloads": [f"database/{name}/shop", f"statefulset/{name}/shop"]}
@@ -141,7 +150,10 @@ def test_operator_found_by_rbac_keeps_running_for_a_resource_outside_the_storm(e
 
 
 def test_spares_the_pod_that_runs_the_playbook(engine: Engine, kube: Kube, monkeypatch: pytest.MonkeyPatch) -> None:
-    engine.repository.addon("storm-self", workload("runner"), workload("other"))
+    runner = workload("runner")
+    runner["spec"]["template"]["metadata"]["labels"] |= {"ansible-awx": "installation"}
+    engine.repository.addon("storm-self", runner, workload("db", kind="DaemonSet", claim="data"), *volume("storm-self"))
+    engine.repository.addon("storm-other", workload("other"))
     engine.repository.addon("storm-kept", workload("kept"))
     engine.sync().assert_synced()
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.96.0.1")
@@ -150,7 +162,8 @@ def test_spares_the_pod_that_runs_the_playbook(engine: Engine, kube: Kube, monke
     run = shut_down(engine, all=True, keep=["storm-kept"]).assert_succeeded()
 
     assert run.reasons == {"storm-kept": Code.EXCLUDED, "Deployment storm-self/runner": Code.RUNS_PLAYBOOK}
-    assert run.written == ["Deployment storm-self/other"]
+    assert run.written == ["Deployment storm-other/other"]
+    assert "DaemonSet storm-self/db" in run.result["warnings"][0]
 
 
 def test_startup_respects_changes_made_during_the_storm(engine: Engine, kube: Kube) -> None:
@@ -232,17 +245,107 @@ def test_autoscaler_gets_its_field_back_after_a_conflict(
     engine.repository.addon(name, workload("app"))
     engine.sync().assert_synced()
     kube.patch("deployment", "app", {"spec": {"replicas": 2}}, name, subresource="scale", manager="autoscaler")
-    before, numbers, patch = snapshot([kube.get("deployment", "app", name)]), count(), Client.patch
+    before, numbers, request = snapshot([kube.get("deployment", "app", name)]), count(), Client.request
     shut_down(engine, name=[name]).assert_succeeded()
 
-    def patch_after_a_status_write(client: Client, path: str, body: object, **options: Any) -> object:
-        if path.endswith("/app") and next(numbers) == 0:
+    def patch_after_a_status_write(client: Client, method: str, path: str, **options: Any) -> object:
+        if method == "PATCH" and path.endswith("/app") and next(numbers) == 0:
             kube.patch("deployment", "app", {"status": {"collisionCount": 1}}, name, subresource="status")
-        return patch(client, path, body, **options)
+        return request(client, method, path, **options)
 
-    monkeypatch.setattr(Client, "patch", patch_after_a_status_write)
+    monkeypatch.setattr(Client, "request", patch_after_a_status_write)
     start_up(engine).assert_succeeded()
     assert snapshot([kube.get("deployment", "app", name)]) == before
+
+
+def test_webhook_that_fails_delays_only_its_own_workload(engine: Engine, kube: Kube, audit: Audit) -> None:
+    name = "storm-webhook"
+    engine.repository.addon(
+        name, cron_job("report"), workload("app"), workload("db", kind="StatefulSet"), dead_service()
+    )
+    engine.sync().assert_synced()
+    kube.create(webhook(name, name, "cronjobs", group="batch"))
+    try:
+        wait_until(lambda: shut_down(engine, name=[name], check=True).reasons, "the webhook is in force")
+        start = audit.mark()
+        run = shut_down(engine, name=[name], timeout=0)
+    finally:
+        kube.delete("validatingwebhookconfiguration", name)
+    assert run.written == ["Deployment storm-webhook/app", "StatefulSet storm-webhook/db"]
+    # The write is sent in its own stage and in the last stage.
+    assert len(audit.since(start).writes.for_object("cronjobs", "report")) == 2
+
+
+def test_listed_webhook_backend_starts_first_after_a_repeated_shutdown(engine: Engine, kube: Kube) -> None:
+    name = "storm-backend"
+    engine.repository.addon(name, workload("hook"), dead_service(), workload("db", kind="StatefulSet"))
+    engine.sync().assert_synced()
+    kube.create(webhook(name, name, "limitranges"))
+    try:
+        for _ in range(2):
+            shut_down(engine, name=[name], workloads=[f"deployment/{name}/hook"]).assert_succeeded()
+    finally:
+        kube.delete("validatingwebhookconfiguration", name)
+    assert start_up(engine).written == ["Deployment storm-backend/hook", "StatefulSet storm-backend/db"]
+
+
+def test_policy_that_denies_all_updates_does_not_keep_the_add_on_paused(engine: Engine, kube: Kube) -> None:
+    name, api_version = "storm-policy", "admissionregistration.k8s.io/v1"
+    engine.repository.addon(name, workload("app"))
+    engine.sync().assert_synced()
+    shut_down(engine, name=[name]).assert_succeeded()
+    match = {"apiGroups": ["apps"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["deployments"]}
+    specs = {
+        "ValidatingAdmissionPolicy": {
+            "matchConstraints": {"resourceRules": [match]},
+            "validations": [{"expression": f"object.metadata.namespace != '{name}'"}],
+        },
+        "ValidatingAdmissionPolicyBinding": {"policyName": name, "validationActions": ["Deny"]},
+    }
+    for kind, spec in specs.items():
+        kube.create({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": spec})
+
+    def is_denied() -> bool:
+        with suppress(KubeError):
+            kube.annotate("deployment", "app", {"probe": "1"}, name)
+            return False
+        return True
+
+    wait_until(is_denied, "the policy is in force")
+    run = start_up(engine)
+    for kind in specs:
+        kube.delete(kind, name)
+    assert run.assert_succeeded().result["warnings"]
+    assert (replicas(kube, "app", name), is_paused(kube, name)) == (1, False)
+
+
+def test_stops_a_stateful_set_that_lost_its_quorum(engine: Engine, kube: Kube) -> None:
+    name = "storm-quorum"
+    engine.repository.addon(name, workload("db", kind="StatefulSet", replicas=3))
+    engine.sync().assert_synced()
+    for pod in ("db-0", "db-1", "db-2"):
+        kube.label("pod", pod, {"test.io/outcome": "unready"}, name)
+        kube.patch(
+            "pod", pod, {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}, name, subresource="status"
+        )
+    assert shut_down(engine, name=[name], timeout=60).result["safe"]
+
+
+def test_sync_installs_no_new_add_on_during_a_storm(engine: Engine) -> None:
+    engine.repository.addon("storm-old", workload("app"))
+    engine.repository.addon("storm-older", config_map("settings"))
+    engine.sync().assert_synced()
+    shut_down(engine, name=["storm-old"]).assert_succeeded()
+    engine.repository.addon("storm-unrelated", config_map("settings"))
+    engine.repository.addon("storm-dependent", config_map("settings"), dependsOn=["storm-old"])
+    assert engine.sync().assert_synced("storm-unrelated").reason("storm-dependent") == Code.WAITING_FOR_STORM
+
+    shut_down(engine, all=True).assert_succeeded()
+    engine.repository.addon("storm-new", workload("app"))
+    for run in (engine.preview(), engine.sync()):
+        assert (run.reason("storm-new"), run.requests.writes.on_objects) == (Code.WAITING_FOR_STORM, [])
+    start_up(engine).assert_succeeded()
+    engine.sync().assert_synced()
 
 
 def test_concurrent_storm_is_rejected(engine: Engine, kube: Kube) -> None:

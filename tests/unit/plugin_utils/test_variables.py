@@ -83,6 +83,8 @@ def test_rejects_selection_that_the_task_ignores(
         (ROLE, {"addon_name": "db", "addon_only": "{{ _addon_request.marked }}"}),
         (PLAYBOOKS["mark_uninstall"], {"addon_name": "db", "addon_only": ["db", "web"]}),
         (PLAYBOOKS["request_sync"], {"addon_only": "db", "addon_expect_digest": "db:0f2d"}),
+        (PLAYBOOKS["edit"], {"addon_name": "db", "addon_catalog_dirs": "catalog", "addon_fields": ""}),
+        (PLAYBOOKS["install"], {"addon_entry": "db", "addon_fields": "a=1"}),
         (PLAYBOOKS["adopt"], {"addon_only": "db"}),
         (PLAYBOOKS["bootstrap"], {"addon_name": "db", "addon_only": "db"}),
         (Path("/home/user/playbooks/sync.yml"), {"addon_contex": "staging"}),
@@ -90,6 +92,12 @@ def test_rejects_selection_that_the_task_ignores(
 )
 def test_accepts_harmless_variables(task_file: Path, variables: dict[str, object]) -> None:
     check_variables(task_file, variables, variables.keys())
+
+
+@pytest.mark.parametrize("name", ["addon_fields", "addon_namespace", "addon_entry", "addon_chart"])
+def test_rejects_install_variable_in_edit(name: str) -> None:
+    with pytest.raises(OptionError, match=f"{name}.*addon_set"):
+        check_variables(PLAYBOOKS["edit"], {name: "a"}, [name])
 
 
 @pytest.mark.parametrize("playbook", PLAYBOOKS)

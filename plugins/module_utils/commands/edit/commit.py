@@ -6,13 +6,13 @@ the new head. No merge is ever needed, and each commit is validated against its 
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from ...addon.definition import GitSource, parse_definition
 from ...common.errors import AddonError, DefinitionError
+from ...common.reasons import Code
 from ...common.text import sanitize_line
 from ...tools.git.branch import Branch
 from ...tools.git.commit import Author, create_commit
@@ -53,7 +53,9 @@ class Outcome:
     Attributes:
         file: The changed file, or empty if the branch was already up to date.
         commit: The new commit, or empty if there is none, as in check mode.
-        diff: The redacted text before and after the change, or None if it cannot be shown.
+        diff: The redacted fields before and after the change, or None if the file is removed.
+        effect: Completes the sentence "The next sync ...".
+        notes: Further lines for the report.
     """
 
     branch: Branch
@@ -61,6 +63,8 @@ class Outcome:
     subject: str = ""
     commit: str = ""
     diff: tuple[str, str] | None = None
+    effect: str = "uses the new definition"
+    notes: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 
 
@@ -73,23 +77,20 @@ def commit_edit(
         PushUnconfirmedError: The branch may or may not have the commit.
         AddonError: The edit failed, and the branch is unchanged.
     """
-    for _ in range(MAX_ATTEMPTS - 1):
+    for _ in range(MAX_ATTEMPTS):
         try:
             return _attempt(branch, options, edit, before_publish)
-        except PushConflictError:
-            continue
-    try:
-        return _attempt(branch, options, edit, before_publish)
-    except PushConflictError as error:
-        error.hint = f"all {MAX_ATTEMPTS} attempts failed. Run the playbook again"
-        raise
+        except PushConflictError as error:
+            conflict = error
+    conflict.hint = f"all {MAX_ATTEMPTS} attempts failed. Run the playbook again"
+    raise conflict
 
 
 def build_commit_message(change: Change, options: CommitOptions) -> str:
     """Build a commit message. It names the changed fields, but not their values."""
     paragraphs = [
         options.subject.strip() or change.subject,
-        textwrap.fill(options.reason, 72, break_long_words=False, break_on_hyphens=False),
+        options.reason.strip(),
         "\n".join(["Changed fields:", *(f"- {sanitize_line(path)}" for path in change.fields)])
         if change.fields
         else "",
@@ -101,10 +102,17 @@ def build_commit_message(change: Change, options: CommitOptions) -> str:
 def _attempt(branch: Branch, options: CommitOptions, edit: Edit, before_publish: Callable[[Change], None]) -> Outcome:
     head = branch.read_head()
     definitions = Definitions.read(head, options.path, branch.title)
-    change = edit(definitions)
+    unpushed = branch.describe_unpushed_commits(head, options.path)
+    try:
+        change = edit(definitions)
+    except AddonError as error:
+        if unpushed and error.code is Code.UNKNOWN_ADDON:
+            error.hint = unpushed
+        raise
     if change is None:
         # A killed run may have pushed the change without updating the checkout.
-        return Outcome(branch, warnings=[] if options.check_mode else branch.update_checkout(head.commit, ()))
+        warnings = [] if options.check_mode else branch.update_checkout(head.commit)
+        return Outcome(branch, warnings=[unpushed] if unpushed else warnings)
     definitions.validate(change)
     reject_new_secrets(change, options.not_secret)
     _check_source_directory(head, change, branch)
@@ -115,7 +123,7 @@ def _attempt(branch: Branch, options: CommitOptions, edit: Edit, before_publish:
         outcome.commit = create_commit(head, files, message, options.author)
         before_publish(change)
         _publish(branch, head, outcome.commit, change.entry.path)
-        outcome.warnings += branch.update_checkout(outcome.commit, files)
+        outcome.warnings += branch.update_checkout(outcome.commit)
     return outcome
 
 

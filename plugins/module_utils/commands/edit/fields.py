@@ -15,14 +15,19 @@ from typing import Any
 
 from ...addon.definition_schema import DEFINITION_SCHEMA
 from ...common.errors import DocumentError, OptionError
+from ...common.reasons import Code
 from ...common.text import describe_type, format_field_path, suggest_name
+from ...k8s.api.kubeconfig import VAULT_HEADER
 from ...k8s.manifest.yaml import parse_documents, parse_single_document
 
 Fields = dict[str, Any]
 KeyPath = tuple[str, ...]
 
 _SEPARATOR = re.compile(r"(?<!\\)\.")
-_NEXT_ASSIGNMENT = re.compile(r",\s*(?=[\w.\\/-]+=)")
+_ASSIGNMENT_SEPARATOR = re.compile(r"(,?\s*\n\s*|,\s*(?=\w[\w.\\/-]*=))")
+# Kubernetes maps whose keys often contain dots, and whose values are always strings.
+_STRING_MAP = re.compile(r"(annotations|labels|nodeSelector)$", re.IGNORECASE)
+_QUOTES = ('"', "'")
 
 
 class UntypedText(str):
@@ -60,17 +65,22 @@ class FieldEdits:
         Raises:
             OptionError: A path leads through a list, a field to remove is unknown, or a value is not valid YAML.
         """
-        result = copy.deepcopy(fields)
-        for path in self.unset:
+        # Unlike deepcopy, this separates a YAML alias from its anchor.
+        result: Fields = json.loads(json.dumps(fields))
+        for keys in self.unset:
+            path = _resolve_path(result, keys)
             parent = _find_parent(result, path)
             if path[-1] in parent:
                 del parent[path[-1]]
             else:
                 _check_known(path)
-        for path, value in self.assignments:
-            current = _find_parent(result, path).get(path[-1])
+        for keys, value in self.assignments:
+            path = _resolve_path(result, keys)
+            parent = _find_parent(result, path)
             if isinstance(value, UntypedText):
-                value = _infer_value(value, path, current)
+                value = _infer_value(str(value), path, parent.get(path[-1]))
+            if value == {} and path[-1] in parent:
+                parent[path[-1]] = {}  # A merge would change nothing.
             for key in reversed(path):
                 value = {key: value}
             result = _merge(result, value)
@@ -78,7 +88,7 @@ class FieldEdits:
 
 
 def parse_assignments(option: object, name: str) -> dict[str, Any]:
-    """Parse a map of dotted paths, a string such as `a.b=1,c=2`, or a list of `PATH=VALUE` strings.
+    """Parse a map of dotted paths, a list of `PATH=VALUE` strings, or one string such as `a.b=1,c=2`.
 
     Raises:
         OptionError: The option has another form.
@@ -87,10 +97,22 @@ def parse_assignments(option: object, name: str) -> dict[str, Any]:
         return {}
     if isinstance(option, dict):
         return _normalize(option, name)
-    items = _NEXT_ASSIGNMENT.split(option) if isinstance(option, str) else option
+    items = _split_assignments(option) if isinstance(option, str) else option
     if not isinstance(items, list) or not all(isinstance(item, str) and "=" in item for item in items):
-        raise OptionError("expected PATH=VALUE or a map", subject=name, hint="separate several assignments with commas")
+        raise OptionError(
+            "expected PATH=VALUE or a map", subject=name, hint="separate assignments with commas or newlines"
+        )
     return {path.strip(): UntypedText(text) for path, _, text in (item.partition("=") for item in items)}
+
+
+def build_vault_error(source: str) -> OptionError:
+    """Build the error for an option or file whose encrypted content would end up in a commit."""
+    return OptionError(
+        "contains data that is encrypted with Ansible Vault, which would be committed as plain text",
+        subject=source,
+        hint="put the secrets in a Secret that the chart refers to, and pass the other values unencrypted",
+        code=Code.SECRET_IN_DEFINITION,
+    )
 
 
 def is_same(first: Any, second: Any) -> bool:
@@ -112,6 +134,38 @@ def _walk_changes(old: Fields, new: Fields, prefix: KeyPath) -> Iterator[KeyPath
             yield (*prefix, key)
 
 
+def _split_assignments(text: str) -> list[str]:
+    """Split at newlines and at commas before `PATH=`, except in a value in brackets or quotes."""
+    first, *rest = _ASSIGNMENT_SEPARATOR.split(text.strip("\r\n"))
+    items = [first]
+    for separator, piece in zip(rest[::2], rest[1::2], strict=True):
+        if _is_unclosed(items[-1].partition("=")[2]):
+            items[-1] += separator + piece
+        else:
+            items.append(piece)
+    return [item for item in items if item.strip()]
+
+
+def _is_unclosed(value: str) -> bool:
+    if value.startswith(_QUOTES):
+        return value.count(value[0]) % 2 == 1
+    return value.startswith(("[", "{")) and sum(map(value.count, "[{")) > sum(map(value.count, "]}"))
+
+
+def _resolve_path(fields: Fields, keys: KeyPath) -> KeyPath:
+    """Join the parts of a path that form one key with dots: an existing key, an annotation or a label."""
+    for end in range(len(keys), 0, -1):
+        key, rest = ".".join(keys[:end]), keys[end:]
+        if key in fields and not rest:
+            return (key,)
+        if isinstance(fields.get(key), dict):
+            break
+    child = fields[key] if isinstance(fields.get(key), dict) else {}
+    if _STRING_MAP.search(key) and rest and not isinstance(child.get(rest[0]), dict):
+        return (key, ".".join(rest))
+    return (key, *_resolve_path(child, rest)) if rest else (key,)
+
+
 def _parse_path(text: str) -> KeyPath:
     path = tuple(key.replace("\\.", ".") for key in _SEPARATOR.split(text))
     if not all(path):
@@ -123,11 +177,14 @@ def _parse_path(text: str) -> KeyPath:
 
 def _read_values_file(file: str) -> Fields:
     try:
-        return _parse_values(Path(file).read_bytes(), file) if file else {}
+        content = Path(file).read_bytes() if file else b""
     except OSError as error:
         raise OptionError(
             f"cannot read the values file: {error.strerror}", subject=str(Path(file).absolute())
         ) from None
+    if VAULT_HEADER.encode() in content:
+        raise build_vault_error(file)
+    return _parse_values(content, file)
 
 
 def _parse_values(values: object, source: str) -> Fields:
@@ -182,19 +239,29 @@ def _get_schema(path: KeyPath) -> Mapping[str, Any]:
     return schema
 
 
-def _infer_value(untyped: UntypedText, path: KeyPath, current: Any) -> Any:
+def _infer_value(text: str, path: KeyPath, current: Any) -> Any:
     """Convert text to the type of the field. Without a schema, the type of the current value and the text decide."""
-    text, expected = str(untyped), _get_schema(path).get("type")
-    if expected == "string":
+    expected = _get_schema(path).get("type")
+    is_label = len(path) > 1 and _STRING_MAP.search(path[-2]) and isinstance(current, str | None)
+    if expected == "string" or (is_label and text != "null" and not text.startswith(_QUOTES)):
         return text
-    if text.startswith(("[", "{", '"', "'")):
+    if text.startswith(("[", "{", *_QUOTES)):
         return parse_single_document(text, format_field_path(path))
+    items = [item.strip() for item in text.split(",") if item]
     if expected == "array":
-        return [item.strip() for item in text.split(",") if item]
+        return items
+    if isinstance(current, list) and text != "null":
+        return [_infer_scalar(item, next(iter(current), None)) for item in items]
+    return _infer_scalar(text, current, has_schema=bool(expected))
+
+
+def _infer_scalar(text: str, current: Any, *, has_schema: bool = False) -> Any:
     try:
         value = parse_single_document(f"value: {text}", "")["value"]
     except DocumentError:
         return text
+    if text.lower() in ("true", "false"):
+        value = text.lower() == "true"
     # YAML would turn the tag 1.10 into 1.1, 0123 into 83, and off into false.
-    is_exact = json.dumps(value) == text and (value is None or not isinstance(current, str))
-    return value if expected or is_exact or (isinstance(value, bool) and isinstance(current, bool)) else text
+    is_exact = json.dumps(value) == text.lower() and (value is None or not isinstance(current, str))
+    return value if has_schema or is_exact or (isinstance(value, bool) and isinstance(current, bool)) else text

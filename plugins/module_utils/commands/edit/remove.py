@@ -39,9 +39,13 @@ def stop_managing(name: str, branch: Branch, options: CommitOptions, cluster: Se
         hint = f"set addon_uninstall=true, or withdraw the request: {_format_withdraw_command(name)}"
         raise _build_blocked_error(name, "has an uninstall request, so the removal would uninstall it", hint)
     outcome = commit_edit(branch, options, partial(_plan_removal, name, f"Stop managing {name}", branch))
-    if cluster_error and outcome.file:
+    if not cluster_error:
+        outcome.effect = "stops managing the add-on and leaves it running"
+    elif outcome.file:
+        outcome.effect = "uninstalls the add-on if it has an uninstall request, and otherwise stops managing it"
         outcome.warnings.append(
-            f"if {name} has an uninstall request, the next sync uninstalls it. Cannot check: {cluster_error}"
+            f"cannot check if {name} has an uninstall request. To withdraw one before the next sync, run: "
+            f"{_format_withdraw_command(name)}. The check failed with: {cluster_error}"
         )
     return outcome
 
@@ -75,10 +79,11 @@ def uninstall(name: str, branch: Branch, options: CommitOptions, cluster: Sessio
             raise
     if resource.paused:
         outcome.warnings.append(f"{name} is paused, so a sync does not uninstall it until you resume it")
-    if outcome.commit and branch.is_proposal:
-        outcome.warnings.append(
-            f"the uninstall request takes effect when {branch.name} is merged. If you do not merge the branch, run: "
-            f"{_format_withdraw_command(name)}"
+    outcome.effect = "uninstalls the add-on"
+    # If the cluster does not sync this branch, the request remains and applies to any later removal.
+    if request.is_written:
+        outcome.notes.append(
+            f"Requested the uninstall in the cluster. To withdraw the request, run: {_format_withdraw_command(name)}"
         )
     return outcome
 

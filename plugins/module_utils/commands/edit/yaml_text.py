@@ -20,7 +20,7 @@ from typing import Any
 from ...common.errors import AddonError, DocumentError
 from ...common.reasons import Code
 from ...k8s.manifest.yaml import is_plain_string, parse_single_document
-from .fields import Fields, is_same
+from .fields import Fields, is_same, list_changed_fields
 
 _MAX_STEPS = 1000
 _BOM = "\ufeff"
@@ -44,8 +44,12 @@ def update_yaml(text: str, fields: Fields, source: str) -> str:
     edited = text.removeprefix(_BOM).replace(newline, "\n").removesuffix("\n") + "\n"
     style = _Style.detect(edited)
     with suppress(DocumentError, _import_ruamel().YAMLError):
+        intended = set(list_changed_fields(parse_single_document(edited, source), fields))
         for _ in range(_MAX_STEPS):
             current = parse_single_document(edited, source)
+            # The last step changed an anchor, and with it an alias that has to keep its value.
+            if not intended.issuperset(list_changed_fields(current, fields)):
+                break
             if is_same(current, fields):
                 if not text.endswith("\n") and is_same(parse_single_document(edited[:-1], source), fields):
                     edited = edited[:-1]
@@ -54,9 +58,9 @@ def update_yaml(text: str, fields: Fields, source: str) -> str:
             if edited == previous:
                 break
     raise DocumentError(
-        "cannot make this change automatically, for example because it affects a YAML anchor",
+        "cannot make this change and preserve the rest of the file",
         subject=source,
-        hint="edit the file manually",
+        hint="edit the file manually. Typical causes are anchors, tabs, and comments inside brackets",
         code=Code.EDIT_BLOCKED,
     )
 
@@ -173,6 +177,8 @@ class _Editor:
                 return self._fix_map(node, old, new)
             if node.style == "-":
                 return self._fix_list(node, old, new)
+        if node.style == "[" and re.search(r"\s#.*\n", self.text[node.start : node.end]):
+            return self.text  # A replacement would lose the comments inside the brackets.
         is_quoted = node.style in ("'", '"') and isinstance(new, str) and "\n" not in new
         if is_flow or is_quoted or (node.style == "[" and node.children):
             quote = '"' if is_flow and key.style == '"' else node.style
@@ -188,17 +194,32 @@ class _Editor:
         return self._splice(start, self._next_line(node.end), f"{head}{comment[0] if comment else ''}\n{body}")
 
     def _fix_list(self, node: _Node, old: list[Any], new: list[Any]) -> str:
-        """Remove or insert the first item that differs."""
+        """Change, remove or insert the first item that differs."""
         dashes = [self.text.rindex("-", 0, item.start) for item in node.children]
         pairs = enumerate(zip(old, new, strict=False))
         index = next((index for index, pair in pairs if not is_same(*pair)), min(len(old), len(new)))
         end = self._next_line(node.children[min(index, len(old) - 1)].end)
         is_stale = index < len(old) and not any(is_same(old[index], item) for item in new[index:])
+        if is_stale and index < len(new) and not any(is_same(new[index], item) for item in old[index:]):
+            changed = self._fix_item(node.children[index], old[index], new[index], same_length=len(old) == len(new))
+            if changed != self.text:
+                return changed
         # Without its last item, the list would become null.
         if is_stale and len(old) > 1:
             return self._splice(self._line_start(dashes[index]), end, "")
         position = self._next_line(node.children[index - 1].end) if index else self._line_start(dashes[0])
         return self._splice(position, position, self.style.format([new[index]], column=self._column(dashes[0])))
+
+    def _fix_item(self, node: _Node, old: Any, new: Any, *, same_length: bool) -> str:
+        """Change a list item in place, which keeps its comments, if `new` appears to be a version of that item."""
+        if node.children and isinstance(old, dict) and isinstance(new, dict):
+            # The first key usually identifies the item. It shares its line with the dash, so it cannot be removed.
+            key = node.children[0].value
+            if key in new and (same_length or _has(old, key, new[key])):
+                return self._fix_map(node, old, new)
+        elif same_length and node.value and node.style not in ("|", ">") and _is_one_line_scalar(new):
+            return self._splice(node.start, node.end, self.style.format_inline(new, node.style))
+        return self.text
 
     def _splice(self, start: int, end: int, replacement: str) -> str:
         return self.text[:start] + replacement + self.text[end:]
@@ -218,6 +239,10 @@ class _Editor:
 
 def _has(fields: Fields, name: str, value: Any) -> bool:
     return name in fields and is_same(fields[name], value)
+
+
+def _is_one_line_scalar(value: Any) -> bool:
+    return not isinstance(value, dict | list) and "\n" not in str(value)
 
 
 def _add_styles(value: Any, flow: bool) -> Any:

@@ -27,7 +27,6 @@ def rank_workloads(
     workloads: Sequence[Workload],
     depends_on: Mapping[str, Collection[str]],
     managed: Mapping[ObjectKey, Collection[ObjectKey]],
-    infrastructure: Collection[ObjectKey],
 ) -> list[Workload]:
     """Return the workloads with their `rank` and `stops_after`.
 
@@ -35,9 +34,9 @@ def rank_workloads(
         workloads: The workloads to stop.
         depends_on: The `dependsOn` field of every add-on in the cluster.
         managed: The workloads that each operator manages.
-        infrastructure: The workloads that all others need, such as storage drivers and admission webhooks.
     """
     addons = {workload.key: workload.addon for workload in workloads}
+    infrastructure = {workload.key for workload in workloads if workload.is_infrastructure}
     operator_edges = [(addons[key], addons[operator]) for operator, keys in managed.items() for key in keys]
     depths = _compute_depths(depends_on, operator_edges)
     ranks: dict[ObjectKey, Rank] = {

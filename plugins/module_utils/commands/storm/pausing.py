@@ -5,6 +5,7 @@ The storm annotation is written together with the pause. It is therefore always 
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 
@@ -83,10 +84,12 @@ def wait_for_syncs(
     if locked and timeout:
         on_progress(f"waiting up to {timeout:.0f}s for the sync of {format_list(locked, 3)}")
 
+    end = time.monotonic() + timeout
+
     def wait(name: str) -> Item | None:
         lock = build_lock(session, get_lock_name(name))
         try:
-            lock.acquire(timeout, session.options.timeouts.lock_poll)
+            lock.acquire(end - time.monotonic(), session.options.timeouts.lock_poll)
         except LockError as error:
             error.hint = "that sync could start the workloads again, so repeat the shutdown after it ends"
             return Item(name, "", Outcome.from_error(error))

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
-from ...addon.resource import AddonResource
 from ...common.reasons import Code, Reason
 from ...common.text import format_list
 from ...k8s.api.cluster import Cluster
@@ -18,71 +17,76 @@ from .essential import find_api_backends, find_operators, find_playbook_hosts
 from .order import rank_workloads
 from .pods import Pod, PodFinder, collect_claims, filter_by_owner
 from .report import Item, Outcome, State
-from .selection import Candidate, is_infrastructure
+from .selection import Candidate, Scope
 from .state import Workload
 from .switch import CRON_JOB, Switch, build_switch
 
 
 @dataclass(frozen=True, slots=True)
 class ShutdownPlan:
-    """The workloads to stop, and the selected workloads that keep running or cannot be stopped."""
+    """The decisions of a shutdown.
+
+    Attributes:
+        workloads: The workloads to stop.
+        excluded: The selected workloads that keep running or cannot be stopped.
+        spared: The objects whose pods keep running on purpose.
+    """
 
     workloads: list[Workload]
     excluded: dict[ObjectKey, Item]
+    spared: set[ObjectKey]
 
 
 def plan_shutdown(
-    cluster: Cluster,
-    finder: PodFinder,
-    selected: Sequence[Candidate],
-    addons: Mapping[str, AddonResource],
-    saved: Sequence[Workload],
+    cluster: Cluster, finder: PodFinder, selected: Sequence[Candidate], scope: Scope, saved: Sequence[Workload]
 ) -> ShutdownPlan:
     """Build the plan without writing anything. `saved` are the workloads that earlier shutdowns of this storm saved."""
     by_key = {candidate.key: candidate for candidate in selected}
     # A workload goes down with its owner.
-    candidates = [
-        candidate
-        for candidate in by_key.values()
+    candidates = {
+        key: candidate
+        for key, candidate in by_key.items()
         if not (describe_controller(candidate.live) and by_key.keys() & finder.list_owners(candidate.live))
-    ]
-    pods = finder.list_pods()
-    crds = {resource: _read_crd(cluster, resource) for resource in {candidate.resource for candidate in candidates}}
+    }
+    pods, resources = finder.list_pods(), {candidate.resource for candidate in candidates.values()}
+    crds = {resource: _read_crd(cluster, resource) for resource in resources}
     backends, hosts = find_api_backends(cluster, pods, filter(None, crds.values())), find_playbook_hosts(pods)
 
-    def find_exclusion(candidate: Candidate) -> Outcome | None:
-        if candidate.key in hosts:
-            return Outcome(State.SKIPPED, Reason(Code.RUNS_PLAYBOOK))
-        if candidate.key in backends and not candidate.is_listed:
-            return Outcome(State.SKIPPED, Reason(Code.NEEDED_FOR_STARTUP, api=backends[candidate.key]))
-        reason = _find_obstacle(candidate, pods, finder.get_owner)
-        return Outcome(State.FAILED, reason) if reason else None
+    outcomes: dict[ObjectKey, Outcome] = {}
+    for key, candidate in candidates.items():
+        if key in hosts:
+            outcomes[key] = Outcome(State.SKIPPED, Reason(Code.RUNS_PLAYBOOK))
+        elif key in backends and not candidate.is_listed:
+            outcomes[key] = Outcome(State.SKIPPED, Reason(Code.NEEDED_FOR_STARTUP, api=backends[key]))
+        elif reason := _find_obstacle(candidate, pods, finder.get_owner):
+            outcomes[key] = Outcome(State.FAILED, reason)
 
-    outcomes = {candidate.key: outcome for candidate in candidates if (outcome := find_exclusion(candidate))}
-    stoppable = {candidate.key: candidate for candidate in candidates if candidate.key not in outcomes}
-    running = {key for pod in pods if stoppable.keys().isdisjoint(pod.lineage) for key in pod.lineage} | outcomes.keys()
-    custom_resources = [key for key in (*stoppable, *running) if not is_builtin_group(key.group)]
-    managed = find_operators(cluster, list(stoppable.values()), custom_resources, addons, pods)
-    for operator, keys in list(managed.items()):
-        if users := [str(key) for key in keys if key in running]:
-            outcomes[operator] = Outcome(State.SKIPPED, Reason(Code.STILL_NEEDED, workloads=format_list(users, 3)))
-            del stoppable[operator], managed[operator]
+    stoppable = [candidate for key, candidate in candidates.items() if key not in outcomes]
+    remaining = [pod for pod in pods if not any(key in candidates and key not in outcomes for key in pod.lineage)]
+    running = {key for pod in remaining for key in pod.lineage} | outcomes.keys()
+    custom_resources = [key for key in candidates.keys() | running if not is_builtin_group(key.group)]
+    managed = find_operators(cluster, stoppable, custom_resources, scope.addons, pods)
+    # A database that cannot be stopped still needs its storage and network.
+    spared = hosts | {key for key, outcome in outcomes.items() if not outcome.is_failure}
+    stranded = scope.find_pvc_users([pod for pod in remaining if spared.isdisjoint(pod.lineage)], outcomes)
+    databases = {key for key, addon in stranded.items() if not scope.is_infrastructure(addon)}
+    for candidate in stoppable:
+        users = running.intersection(managed.get(candidate.key, ()))
+        if users := users | (databases if scope.is_infrastructure(candidate.addon) else set()):
+            reason = Reason(Code.STILL_NEEDED, workloads=format_list(sorted(map(str, users)), 3))
+            outcomes[candidate.key] = Outcome(State.SKIPPED, reason)
+            spared.add(candidate.key)
+            managed.pop(candidate.key, None)
 
-    previous = {workload.key: workload for workload in saved}
-    workloads = [
-        _merge(previous.get(key), _capture(candidate, build_switch(candidate.resource, crds[candidate.resource]), pods))
-        for key, candidate in sorted(stoppable.items())
-    ]
-    infrastructure = {
-        key
-        for key, candidate in stoppable.items()
-        if key in backends or (candidate.addon in addons and is_infrastructure(addons[candidate.addon]))
-    }
-    depends_on = {name: addon.spec.get("dependsOn") or [] for name, addon in addons.items()}
-    return ShutdownPlan(
-        rank_workloads(workloads, depends_on, managed, infrastructure),
-        {key: Item(by_key[key].addon, str(key), outcome) for key, outcome in sorted(outcomes.items())},
-    )
+    previous, workloads = {workload.key: workload for workload in saved}, []
+    for key in sorted(candidates.keys() - outcomes.keys()):
+        candidate = candidates[key]
+        switch = build_switch(candidate.resource, crds[candidate.resource])
+        current = _capture(candidate, switch, pods, key in backends or scope.is_infrastructure(candidate.addon))
+        workloads.append(_merge(previous.get(key), current))
+    depends_on = {name: addon.spec.get("dependsOn") or [] for name, addon in scope.addons.items()}
+    excluded = {key: Item(candidates[key].addon, str(key), outcome) for key, outcome in sorted(outcomes.items())}
+    return ShutdownPlan(rank_workloads(workloads, depends_on, managed), excluded, spared)
 
 
 def _read_crd(cluster: Cluster, resource: ApiResource) -> Manifest | None:
@@ -106,11 +110,12 @@ def _find_obstacle(
     return None
 
 
-def _capture(candidate: Candidate, switch: Switch, all_pods: Sequence[Pod]) -> Workload:
+def _capture(candidate: Candidate, switch: Switch, all_pods: Sequence[Pod], is_infrastructure: bool) -> Workload:
     key, live = candidate.key, candidate.live
     pods = filter_by_owner(all_pods, key)
     return Workload(
         key=key,
+        version=candidate.resource.version,
         api_path=build_api_path(candidate.resource, key.namespace, key.name),
         uid=live["metadata"]["uid"],
         addon=candidate.addon,
@@ -120,6 +125,7 @@ def _capture(candidate: Candidate, switch: Switch, all_pods: Sequence[Pod]) -> W
         claims=collect_claims(pods),
         was_ready=compute_readiness(live).state == "ready",
         ready_pods=0 if key.group_kind == CRON_JOB else sum(pod.is_ready for pod in pods),
+        is_infrastructure=is_infrastructure,
     )
 
 
@@ -127,4 +133,4 @@ def _merge(saved: Workload | None, current: Workload) -> Workload:
     """Prefer the state from before the storm, so that a second shutdown never saves zero as the value to restore."""
     if saved is None or (not current.was_off and (saved.was_off or saved.uid != current.uid)):
         return current
-    return replace(saved, uid=current.uid, claims=saved.claims | current.claims)
+    return replace(saved, uid=current.uid, api_path=current.api_path, claims=saved.claims | current.claims)

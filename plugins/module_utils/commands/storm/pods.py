@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 from ...k8s.api.cluster import Cluster
 from ...k8s.api.errors import ApiError
+from ...k8s.manifest.fieldpath import get_field
 from ...k8s.manifest.objects import Manifest, ObjectKey, as_dict, as_dict_list, split_api_version
 
 _MAX_OWNER_DEPTH = 8
@@ -26,6 +29,7 @@ class Pod:
     labels: Mapping[str, str]
     claims: frozenset[str]
     is_ready: bool
+    is_terminating: bool
 
 
 class PodFinder:
@@ -78,7 +82,8 @@ class PodFinder:
             (key, *self.list_owners(manifest)),
             metadata.get("labels") or {},
             frozenset(f"{key.namespace}/{claim['claimName']}" for claim in claims if claim),
-            is_ready=has_ready_condition(manifest) and not metadata.get("deletionTimestamp"),
+            is_ready=has_ready_condition(manifest),
+            is_terminating="deletionTimestamp" in metadata,
         )
 
 
@@ -96,6 +101,22 @@ def has_ready_condition(manifest: Manifest) -> bool:
     """Return True if the Ready condition of a pod or a node is true."""
     conditions = as_dict_list(as_dict(manifest.get("status")).get("conditions"))
     return any((entry.get("type"), entry.get("status")) == ("Ready", "True") for entry in conditions)
+
+
+def delete_stuck_pods(cluster: Cluster, pods: Sequence[Pod]) -> None:
+    """Gracefully delete the unready pods that keep a StatefulSet from scaling to zero.
+
+    The controller deletes no pod while two or more are unready, which is normal after a database loses its quorum.
+    """
+    unready = [pod for pod in pods if not (pod.is_ready or pod.is_terminating)]
+    for owner, count in Counter(key for pod in unready for key in pod.lineage[1:2]).items():
+        if count < 2 or owner.group_kind != ("apps", "StatefulSet"):
+            continue
+        # If a request fails, the shutdown reports that the pods are still running.
+        with suppress(ApiError):
+            if get_field(cluster.get(owner), ("spec", "replicas")) == 0:
+                for pod in filter_by_owner(unready, owner):
+                    cluster.client.delete(f"/api/v1/namespaces/{pod.key.namespace}/pods/{pod.key.name}")
 
 
 def list_attached_claims(cluster: Cluster) -> set[str]:

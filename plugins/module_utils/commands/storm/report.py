@@ -22,15 +22,16 @@ class State(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """A state, and the reason for every state other than `DONE`."""
+    """A state, and the reason for every state other than `DONE`. `is_error` is True if the reason is an error."""
 
     state: State
     reason: Reason | None = None
+    is_error: bool = False
 
     @classmethod
     def from_error(cls, error: AddonError, state: State = State.FAILED) -> Outcome:
         """Build an outcome with the code, message and hint of an error."""
-        return cls(state, Reason(error.code, error=AddonError(error.message, hint=error.hint)))
+        return cls(state, Reason(error.code, error=AddonError(error.message, hint=error.hint)), is_error=True)
 
     @property
     def is_failure(self) -> bool:

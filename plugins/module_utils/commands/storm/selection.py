@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 
 from ...addon.resource import AddonResource
@@ -14,6 +14,7 @@ from ...k8s.api.cluster import Cluster
 from ...k8s.api.discovery import ApiResource, Discovery, build_api_path
 from ...k8s.manifest.objects import Manifest, ObjectKey, as_dict
 from ..session import build_unknown_addon_error
+from .pods import Pod
 from .report import Item, Outcome, State
 from .switch import has_switch
 
@@ -47,6 +48,41 @@ class Candidate:
     is_listed: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class Scope:
+    """All Addon resources by name, and the names of the add-ons to stop."""
+
+    addons: Mapping[str, AddonResource]
+    stopped: Collection[str]
+
+    @property
+    def selected(self) -> list[AddonResource]:
+        """The add-ons to stop."""
+        return [addon for name, addon in self.addons.items() if name in self.stopped]
+
+    def is_infrastructure(self, name: str) -> bool:
+        """Return True if the name is that of a storage, network or DNS add-on."""
+        return name in self.addons and _is_infrastructure(self.addons[name])
+
+    def find_pvc_users(self, pods: Iterable[Pod], listed: Collection[ObjectKey] = ()) -> dict[ObjectKey, str]:
+        """Map the owner of each selected pod that uses a PVC to its add-on.
+
+        A pod is selected if an add-on to stop or a `listed` workload owns it. Some operators set no ownerReferences, so
+        a pod of no add-on also counts if it is in the namespace of an add-on to stop.
+        """
+        owners = dict.fromkeys(listed, "") | {
+            key: name for name, addon in self.addons.items() for key in addon.inventory.entries
+        }
+        namespaces = {addon.spec.get("namespace"): addon.name for addon in self.selected}
+        users = {}
+        for pod in (pod for pod in pods if pod.claims):
+            key = next((key for key in pod.lineage if key in owners), pod.lineage[-1])
+            addon = owners.get(key, namespaces.get(key.namespace, ""))
+            if addon in self.stopped or key in listed:
+                users[key] = addon
+        return users
+
+
 def select_addons(selection: Selection, addons: Mapping[str, AddonResource]) -> tuple[list[str], list[Item]]:
     """Return the add-ons to stop, and an item for each add-on that is unknown or keeps running.
 
@@ -69,17 +105,12 @@ def select_addons(selection: Selection, addons: Mapping[str, AddonResource]) -> 
     for name in sorted(addons.keys() - stopped) if selection.select_all else []:
         if name in selection.keep:
             items.append(Item(name, "", Outcome(State.SKIPPED, Reason(Code.EXCLUDED))))
-        elif is_infrastructure(addons[name]):
+        elif _is_infrastructure(addons[name]):
             reason = Reason(Code.INFRASTRUCTURE, category=addons[name].spec["category"])
             items.append(Item(name, "", Outcome(State.SKIPPED, reason)))
         else:
             stopped.add(name)
     return sorted(stopped), items
-
-
-def is_infrastructure(addon: AddonResource) -> bool:
-    """Return True if databases need the add-on in order to shut down cleanly."""
-    return str(addon.spec.get("category", "")).lower() in _INFRASTRUCTURE_CATEGORIES
 
 
 def read_addon_workloads(cluster: Cluster, addons: list[AddonResource]) -> tuple[list[Candidate], list[Item]]:
@@ -119,6 +150,11 @@ def read_listed_workloads(cluster: Cluster, references: tuple[str, ...]) -> tupl
     return _partition(cluster.map_parallel(read, references))
 
 
+def format_reference(key: ObjectKey) -> str:
+    """Return the reference that `parse_reference` parses to this key."""
+    return "/".join(filter(None, [f"{key.kind}.{key.group}", key.namespace, key.name]))
+
+
 def parse_reference(reference: str, discovery: Discovery) -> tuple[ApiResource, ObjectKey]:
     """Parse `KIND/NAMESPACE/NAME`, or `KIND/NAME` for a cluster-scoped kind.
 
@@ -146,6 +182,10 @@ def parse_reference(reference: str, discovery: Discovery) -> tuple[ApiResource, 
     if len(names) != 1 + resource.namespaced or not all(names):
         raise _build_reference_error("invalid workload reference", format_hint)
     return resource, ObjectKey(resource.group, resource.kind, names[0] if resource.namespaced else "", names[-1])
+
+
+def _is_infrastructure(addon: AddonResource) -> bool:
+    return str(addon.spec.get("category", "")).lower() in _INFRASTRUCTURE_CATEGORIES
 
 
 def _build_reference_error(message: str, hint: str) -> OptionError:

@@ -8,22 +8,23 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from ...addon.pause import Pause
-from ...addon.resource import AddonResource
 from ...common.codec import now_timestamp
+from ...common.errors import ClusterError
 from ...common.reasons import Code, Reason
 from ...common.text import format_count, format_list
 from ...k8s.api.cluster import Cluster
-from ...k8s.api.discovery import get_current_user
+from ...k8s.api.discovery import get_current_user, is_builtin_group
 from ...k8s.api.errors import ApiError
+from ...k8s.manifest.fieldpath import MISSING, get_field
 from ...k8s.manifest.objects import ObjectKey
 from ..session import Session
 from .nodes import list_ready_nodes
 from .order import group_into_stages
 from .pausing import annotate_addons, build_pause_patch, wait_for_syncs
 from .plan import ShutdownPlan, plan_shutdown
-from .pods import Pod, PodFinder, collect_claims, filter_by_owner, list_attached_claims
+from .pods import Pod, PodFinder, collect_claims, delete_stuck_pods, filter_by_owner, list_attached_claims
 from .report import DONE, Change, Item, Outcome, State, StormReport
-from .selection import Selection, read_addon_workloads, read_listed_workloads, select_addons
+from .selection import Scope, Selection, format_reference, read_addon_workloads, read_listed_workloads, select_addons
 from .stages import Deadline, Outcomes, run_stages
 from .state import StormState, Workload, hold_storm_lock, load_state, save_state
 
@@ -83,11 +84,14 @@ def _stop_workloads(
     # A sync that ran until a moment ago may have changed the inventories, the workloads and the served kinds.
     cluster, addons, state = session.cluster, session.list_addons(), load_state(session) or StormState(now_timestamp())
     cluster.refresh_discovery()
-    selected = [addons[name] for name in names if name in addons]
-    owned, items = read_addon_workloads(cluster, selected)
-    listed, _unknown = read_listed_workloads(cluster, request.selection.workloads)
+    # The verdict covers the whole storm, so the selections of earlier shutdowns count too.
+    keep = request.selection.keep
+    scope = Scope(addons, sorted({*state.addons, *names}.intersection(addons).difference(keep)))
+    saved = [format_reference(workload.key) for workload in state.workloads if workload.addon not in keep]
+    owned, items = read_addon_workloads(cluster, scope.selected)
+    listed, _unknown = read_listed_workloads(cluster, (*saved, *request.selection.workloads))
     finder = PodFinder(cluster)
-    plan = plan_shutdown(cluster, finder, [*owned, *listed], addons, state.workloads)
+    plan = plan_shutdown(cluster, finder, [*owned, *listed], scope, state.workloads)
 
     stages = group_into_stages(plan.workloads)[::-1]
     stopper = _Stopper(cluster, finder, changes, request.check_mode)
@@ -97,12 +101,12 @@ def _stop_workloads(
             outcomes |= stopper.advance(stage, outcomes)
     else:
         workloads = {workload.key: workload for workload in (*state.workloads, *plan.workloads)}
-        if (updated := replace(state, workloads=tuple(workloads.values()))) != state:
+        if (updated := replace(state, addons=tuple(scope.stopped), workloads=tuple(workloads.values()))) != state:
             save_state(session, updated)
         outcomes = run_stages(stages, stopper.advance, deadline, "stopping")
 
     items += [Item(entry.addon, str(entry.key), outcomes[entry.key]) for stage in stages for entry in stage]
-    failures, warnings = _check_remaining_pods(finder.list_pods(), selected, plan, outcomes, request.check_mode)
+    failures, warnings = _check_remaining_pods(finder.list_pods(), scope, plan, outcomes, request.check_mode)
     return [*items, *plan.excluded.values(), *failures], warnings
 
 
@@ -123,7 +127,7 @@ class _Stopper:
             # A shared volume stays attached for as long as any pod uses it.
             attached = list_attached_claims(self.cluster) if any(entry.claims for entry in stopping) else set()
             attached -= collect_claims(pods)
-            outcomes |= {workload.key: _check_stopped(workload, pods, attached) for workload in stopping}
+            outcomes |= {workload.key: self._check_stopped(workload, pods, attached) for workload in stopping}
         return outcomes
 
     def _switch_off(self, workload: Workload, earlier: Mapping[ObjectKey, Outcome]) -> Outcome:
@@ -138,46 +142,50 @@ class _Stopper:
             if (value := switch.read(live)) != switch.off:
                 switch.write(client, workload.api_path, switch.off, dry_run=self.check_mode)
                 self.changes.append(Change(str(workload.key), str(switch), value, switch.off))
-            # Some operators set no ownerReferences, so only the status shows their pods.
-            needs_status = switch.scale and not workload.ready_pods and not self.check_mode
-            if needs_status and (count := client.get(f"{workload.api_path}/scale").body["status"].get("replicas")):
-                return Outcome(State.WAITING, Reason(Code.PODS_RUNNING, pods=format_count(count, "replica")))
-        except ApiError as error:
-            return Outcome.from_error(error, State.FAILED if error.is_permanent else State.WAITING)
+        except ClusterError as error:
+            return _convert_error(error)
         return DONE
 
+    def _check_stopped(self, workload: Workload, all_pods: Sequence[Pod], attached: Collection[str]) -> Outcome:
+        if pods := filter_by_owner(all_pods, workload.key):
+            delete_stuck_pods(self.cluster, pods)
+            return Outcome(
+                State.WAITING, Reason(Code.PODS_RUNNING, pods=format_list([pod.key.name for pod in pods], 3))
+            )
+        if claims := sorted(workload.claims.intersection(attached)):
+            return Outcome(State.WAITING, Reason(Code.VOLUMES_ATTACHED, claims=format_list(claims, 3)))
+        if workload.ready_pods or not workload.switch.scale or is_builtin_group(workload.key.group):
+            return DONE
+        # Some operators set no ownerReferences, so only the status shows their pods.
+        try:
+            count = get_field(self.cluster.client.get_or_none(f"{workload.api_path}/scale"), ("status", "replicas"))
+        except ClusterError as error:
+            return _convert_error(error)
+        if count in (0, MISSING):
+            return DONE
+        return Outcome(State.WAITING, Reason(Code.PODS_RUNNING, pods=format_count(count, "replica")))
 
-def _check_stopped(workload: Workload, all_pods: Sequence[Pod], attached: Collection[str]) -> Outcome:
-    if pods := filter_by_owner(all_pods, workload.key):
-        return Outcome(State.WAITING, Reason(Code.PODS_RUNNING, pods=format_list([pod.key.name for pod in pods], 3)))
-    if claims := sorted(workload.claims.intersection(attached)):
-        return Outcome(State.WAITING, Reason(Code.VOLUMES_ATTACHED, claims=format_list(claims, 3)))
-    return DONE
+
+def _convert_error(error: ClusterError) -> Outcome:
+    is_final = isinstance(error, ApiError) and error.is_permanent and not error.is_precondition_failed
+    return Outcome.from_error(error, State.FAILED if is_final else State.WAITING)
 
 
 def _check_remaining_pods(
-    pods: Sequence[Pod], selected: Sequence[AddonResource], plan: ShutdownPlan, outcomes: Outcomes, check_mode: bool
+    pods: Sequence[Pod], scope: Scope, plan: ShutdownPlan, outcomes: Outcomes, check_mode: bool
 ) -> tuple[list[Item], list[str]]:
     """Look at the whole cluster once more. Return the failures that the stages could not see, and the warnings."""
-    owners = {key: addon.name for addon in selected for key in addon.inventory.entries}
-    stopped = {workload.key: workload.addon for workload in plan.workloads if outcomes[workload.key] is DONE}
-    failed = {key for key, outcome in outcomes.items() if outcome.is_failure}
-    failed |= {key for key, item in plan.excluded.items() if item.outcome.is_failure}
-    failures: dict[ObjectKey, Item] = {}
-    others = []
-    for pod in pods:
-        if key := next((key for key in pod.lineage if key in stopped), None):
-            if not check_mode:
-                failures[key] = Item(stopped[key], str(key), Outcome(State.FAILED, Reason(Code.WORKLOAD_RESTARTED)))
-        elif pod.claims and failed.isdisjoint(pod.lineage):
-            key = next((key for key in pod.lineage if key in owners), None)
-            if key and key not in outcomes and key not in plan.excluded:
-                reason = Reason(Code.NOT_STOPPABLE, claims=format_list(sorted(pod.claims), 3))
-                failures[key] = Item(owners[key], str(key), Outcome(State.FAILED, reason))
-            else:
-                others.append(str(pod.lineage[-1]))
-    users = format_list(sorted(set(others)), 5)
-    warning = (
-        f"these workloads keep running and use PVCs: {users}. To stop them too, list them in addon_storm_workloads"
-    )
-    return list(failures.values()), [warning] if others else []
+    failures = [
+        Item(workload.addon, str(workload.key), Outcome(State.FAILED, Reason(Code.WORKLOAD_RESTARTED)))
+        for workload in plan.workloads
+        if outcomes[workload.key] is DONE and not check_mode and filter_by_owner(pods, workload.key)
+    ]
+    reported = outcomes.keys() | plan.excluded.keys() - plan.spared
+    remaining = [pod for pod in pods if pod.claims and reported.isdisjoint(pod.lineage)]
+    stranded = scope.find_pvc_users(pod for pod in remaining if plan.spared.isdisjoint(pod.lineage))
+    for key, addon in stranded.items():
+        code = Code.NOT_STOPPABLE if key in scope.addons[addon].inventory else Code.NOT_SELECTED
+        claims = format_list(sorted(collect_claims(filter_by_owner(remaining, key))), 3)
+        failures.append(Item(addon, str(key), Outcome(State.FAILED, Reason(code, claims=claims))))
+    others = sorted({str(pod.lineage[-1]) for pod in remaining if stranded.keys().isdisjoint(pod.lineage)})
+    return failures, [f"these workloads keep running and use PVCs: {format_list(others, 5)}"] if others else []

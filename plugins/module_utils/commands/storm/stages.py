@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
@@ -60,22 +60,24 @@ def run_stages(stages: Sequence[Sequence[Workload]], advance: Advance, deadline:
     """Start the stages one by one, and return the last outcome of each workload.
 
     Each stage gets an equal share of the remaining time, so that a stuck workload cannot use up the time of the later
-    stages. The workloads of earlier stages keep advancing until the deadline.
+    stages. The workloads of earlier stages keep advancing. A failed request may be slow, so it is not repeated until
+    the last stage, which waits for all workloads.
     """
     outcomes: Outcomes = {}
     started: list[Workload] = []
 
-    def poll(awaited: Sequence[Workload]) -> list[str]:
-        active = [entry for entry in started if entry.key not in outcomes or outcomes[entry.key].state is State.WAITING]
-        if active:
-            outcomes.update(advance(active, outcomes))
-        waiting = [entry.key for entry in awaited if outcomes[entry.key].state is State.WAITING]
-        return [f"{key} ({outcomes[key].reason})" for key in waiting]
+    def poll(awaited: Collection[ObjectKey]) -> list[str]:
+        def is_active(key: ObjectKey) -> bool:
+            last = outcomes.get(key)
+            return last is None or (last.state is State.WAITING and (key in awaited or not last.is_error))
 
-    for index, stage in enumerate(stages):
+        outcomes.update(advance([workload for workload in started if is_active(workload.key)], outcomes))
+        return [f"{key} ({outcomes[key].reason})" for key in awaited if outcomes[key].state is State.WAITING]
+
+    for number, stage in enumerate(stages, 1):
         names = format_list([str(workload.key) for workload in stage], 2)
-        deadline.on_progress(f"[{index + 1}/{len(stages)}] {verb} {names}")
+        deadline.on_progress(f"[{number}/{len(stages)}] {verb} {names}")
         started += stage
-        deadline.wait(partial(poll, stage), share=1 / (len(stages) - index))
-    deadline.wait(partial(poll, started))
+        awaited = [workload.key for workload in (started if number == len(stages) else stage)]
+        deadline.wait(partial(poll, awaited), share=1 / (len(stages) - number + 1))
     return outcomes

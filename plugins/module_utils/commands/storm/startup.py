@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 
-from ...common.errors import UnreachableError
+from ...common.errors import ClusterError, UnreachableError
 from ...common.reasons import Code, Reason
 from ...common.text import format_list
 from ...k8s.api.client import retry_on_conflict
@@ -60,9 +60,15 @@ def _restore_workloads(
     if nodes := deadline.wait(NodeCheck(cluster, state.nodes).list_pending, share=0 if check_mode else 1 / 2):
         report.warnings.append(f"continuing without {format_list(nodes, 5)}: not ready")
 
-    stages = group_into_stages([workload for workload in state.workloads if not workload.was_off])
+    # An upgrade during the storm may have removed the saved API version.
+    pending = [
+        replace(workload, api_path=cluster.find_path(workload.key, workload.version) or workload.api_path)
+        for workload in state.workloads
+        if not workload.was_off
+    ]
+    stages = group_into_stages(pending)
     workloads = [workload for stage in stages for workload in stage]
-    starter = _Starter(cluster, PodFinder(cluster), report.changes, check_mode)
+    starter = _Starter(cluster, PodFinder(cluster), report, check_mode)
     outcomes = (
         starter.advance(workloads, {}) if check_mode else run_stages(stages, starter.advance, deadline, "starting")
     )
@@ -72,7 +78,7 @@ def _restore_workloads(
     if check_mode:
         return unrestored
     if unrestored:
-        save_state(session, replace(state, workloads=tuple(unrestored)))
+        save_state(session, replace(state, addons=(), workloads=tuple(unrestored)))
     else:
         get_state_secret(session).delete()
     return unrestored
@@ -84,7 +90,7 @@ class _Starter:
 
     cluster: Cluster
     finder: PodFinder
-    changes: list[Change]
+    report: StormReport
     check_mode: bool
     restored: set[ObjectKey] = field(default_factory=set)
 
@@ -102,10 +108,8 @@ class _Starter:
             if live["metadata"]["uid"] != workload.uid and workload.switch.read(live) != workload.switch.off:
                 return Outcome(State.SKIPPED, Reason(Code.WORKLOAD_RECREATED))
             self._restore(workload, live)
-        except ApiError as error:
-            # Webhooks and aggregated APIs may still be starting.
-            may_recover = not error.is_permanent or error.is_kind_not_served or error.is_precondition_failed
-            return Outcome.from_error(error, State.WAITING if may_recover else State.FAILED)
+        except ClusterError as error:
+            return Outcome.from_error(error, State.FAILED if _is_final(error) else State.WAITING)
         self.restored.add(workload.key)
         return DONE if self.check_mode else Outcome(State.WAITING, Reason(Code.NOT_READY, error="restored, not ready"))
 
@@ -126,9 +130,23 @@ class _Starter:
         client, switch, path = self.cluster.client, workload.switch, workload.api_path
         if (value := switch.read(live)) != workload.previous:
             switch.write(client, path, workload.previous, dry_run=self.check_mode)
-            self.changes.append(Change(str(workload.key), str(switch), value, workload.previous))
-        if not self.check_mode:
+            self.report.changes.append(Change(str(workload.key), str(switch), value, workload.previous))
+        if self.check_mode:
+            return
+        try:
             retry_on_conflict(lambda: switch.restore_managers(client, path, client.get(path).body, workload.managers))
+        except ApiError as error:
+            if not _is_final(error):
+                raise
+            # An admission policy can deny every update of the main resource. That must not keep the add-on paused.
+            self.report.warnings.append(f"{workload.key}: cannot restore the field managers of {switch}: {error}")
+
+
+def _is_final(error: ClusterError) -> bool:
+    """Return False if a retry may succeed. Webhooks and aggregated APIs may still be starting."""
+    if not isinstance(error, ApiError):
+        return False
+    return error.is_permanent and not (error.is_kind_not_served or error.is_precondition_failed)
 
 
 def _check_ready(workload: Workload, live: Manifest, pods: Sequence[Pod]) -> Outcome:

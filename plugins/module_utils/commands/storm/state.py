@@ -36,10 +36,12 @@ class Workload:
         previous: The value of the switch, or None if the field was not set.
         managers: The field managers that owned the switch.
         claims: The PVCs of the pods, as `namespace/name`. They are saved because a later run finds no pods.
+        is_infrastructure: True if all other workloads need this one, as they need a storage driver or a webhook.
         stops_after: The workloads that must be down first, even if that takes until the deadline.
     """
 
     key: ObjectKey
+    version: str
     api_path: str
     uid: str
     addon: str
@@ -49,6 +51,7 @@ class Workload:
     claims: frozenset[str] = frozenset()
     was_ready: bool = False
     ready_pods: int = 0
+    is_infrastructure: bool = False
     rank: Rank = ()
     stops_after: tuple[ObjectKey, ...] = ()
 
@@ -60,10 +63,17 @@ class Workload:
 
 @dataclass(frozen=True, slots=True)
 class StormState:
-    """A storm in progress. `started` is an RFC 3339 time, and `nodes` are the nodes that were ready at that time."""
+    """A storm in progress.
+
+    Attributes:
+        started: An RFC 3339 time.
+        nodes: The nodes that were ready at the start.
+        addons: The add-ons that any shutdown of this storm selected to stop.
+    """
 
     started: str
     nodes: tuple[str, ...] = ()
+    addons: tuple[str, ...] = ()
     workloads: tuple[Workload, ...] = ()
 
 

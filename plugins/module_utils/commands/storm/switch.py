@@ -23,6 +23,8 @@ CRON_JOB: GroupKind = ("batch", "CronJob")
 SCALED_OBJECT: GroupKind = ("keda.sh", "ScaledObject")
 
 _REPLICAS = ("spec", "replicas")
+_WRITE_TIMEOUT = 15.0
+"""Seconds. This is longer than the default timeout of an admission webhook, so that the error names the webhook."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,9 +47,8 @@ class Switch:
         """Set the field, or remove it if `value` is None."""
         # The scale subresource bypasses the webhooks for the main resource, which could reject or mutate the workload.
         api_path, path = (f"{api_path}/scale", _REPLICAS) if self.scale and value is not None else (api_path, self.path)
-        query = {"fieldManager": STORM_FIELD_MANAGER} | ({"dryRun": "All"} if dry_run else {})
         try:
-            client.patch(api_path, _nest(path, value), content_type=MERGE_PATCH, query=query)
+            _patch(client, api_path, _nest(path, value), dry_run)
         except ApiError as error:
             error.message = f"cannot set {self} to {json.dumps(value)}: {error.message}"
             raise
@@ -82,8 +83,7 @@ class Switch:
                 entries.append({**manager, "fieldsV1": fields})
         if entries != current:
             metadata = {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": entries}
-            query = {"fieldManager": STORM_FIELD_MANAGER}
-            client.patch(api_path, {"metadata": metadata}, content_type=MERGE_PATCH, query=query)
+            _patch(client, api_path, {"metadata": metadata}, dry_run=False)
 
 
 _SWITCHES: dict[GroupKind, Switch] = {
@@ -111,6 +111,14 @@ def build_switch(resource: ApiResource, crd: Manifest | None) -> Switch:
         if version["name"] == resource.version:
             return Switch(tuple(version["subresources"]["scale"]["specReplicasPath"].split(".")[1:]), 0, scale=True)
     return Switch(_REPLICAS, 0, scale=True)
+
+
+def _patch(client: Client, path: str, patch: Manifest, dry_run: bool) -> None:
+    """Send a patch only once. The caller retries within its deadline, so that one write cannot delay all others."""
+    query = {"fieldManager": STORM_FIELD_MANAGER} | ({"dryRun": "All"} if dry_run else {})
+    client.request(
+        "PATCH", path, query=query, body=patch, content_type=MERGE_PATCH, timeout=_WRITE_TIMEOUT, retry=False
+    )
 
 
 def _nest(path: Sequence[str], value: Any) -> Any:

@@ -130,8 +130,20 @@ class AddonContext:
 
     @property
     def is_suspended(self) -> bool:
-        """True if the add-on is suspended by its definition or paused by the annotation."""
-        return self.definition.suspend or self.resource.paused
+        """True if the add-on is suspended by its definition, paused by the annotation, or waiting for a storm."""
+        return self.definition.suspend or self.resource.paused or self.is_waiting_for_storm
+
+    @property
+    def is_waiting_for_storm(self) -> bool:
+        """True for a new add-on during a storm that includes all installed add-ons or one of its dependencies.
+
+        The storm could not pause this add-on, and installing it would start workloads just before the power fails.
+        """
+        if self.intent is not Intent.SYNC or not self.resource.is_new:
+            return False
+        installed = {name for name, resource in self.store.resources.items() if not resource.is_new}
+        in_storm = {name for name in installed if self.store.get(name).storm_role}
+        return bool(in_storm) and (in_storm == installed or not in_storm.isdisjoint(self.definition.depends_on))
 
     @cached_property
     def bundle(self) -> Bundle | None:

@@ -69,9 +69,11 @@ def build_sync_queue(run: Run) -> SyncQueue:
     return queue
 
 
-def get_suspend_reason(resource: AddonResource) -> Reason:
-    """Return the reason of a suspended add-on: the pause annotation, or else the definition."""
-    return resource.pause.describe(datetime.now(UTC)) if resource.pause else Reason(Code.SUSPENDED)
+def get_suspend_reason(addon: AddonContext) -> Reason:
+    """Return the reason of a suspended add-on: the pause annotation, a storm, or else the definition."""
+    if pause := addon.resource.pause:
+        return pause.describe(datetime.now(UTC))
+    return Reason(Code.WAITING_FOR_STORM if addon.is_waiting_for_storm else Code.SUSPENDED)
 
 
 def _record_plan(addon: AddonContext, plan: Plan | None, result: AddonResult) -> None:
@@ -80,7 +82,7 @@ def _record_plan(addon: AddonContext, plan: Plan | None, result: AddonResult) ->
         result.update_from_plan(plan)
     if addon.is_suspended:
         result.preview_error, result.pending = result.error, False
-        result.set_reason("Suspended", get_suspend_reason(addon.resource))
+        result.set_reason("Suspended", get_suspend_reason(addon))
     elif plan is None:
         if not result.error:
             result.set_reason("Error", PlanError("no plan exists"))
@@ -95,7 +97,7 @@ def _record_removal(addon: AddonContext, result: AddonResult) -> None:
     hash_key, resource = addon.connection.hash_key, addon.resource
     if resource.paused:
         # Deleting the Addon resource would end the pause.
-        result.set_reason("Suspended", get_suspend_reason(resource))
+        result.set_reason("Suspended", get_suspend_reason(addon))
         return
     unreviewed = check_orphan_review(hash_key, resource, addon.directory.expected_plan)
     result.set_reason("Error" if unreviewed else "Pending", unreviewed or Reason(Code.DEFINITION_REMOVED))

@@ -119,7 +119,7 @@ def _refresh_resource(addon: AddonContext) -> AddonResource:
 def _decide(addon: AddonContext, resource: AddonResource) -> ReconcileDecision:
     if addon.intent is Intent.ORPHAN:
         if resource.paused:
-            return ReconcileDecision("suspended", get_suspend_reason(resource))
+            return ReconcileDecision("suspended", get_suspend_reason(addon))
         if reason := check_orphan_review(addon.connection.hash_key, resource, addon.directory.expected_plan):
             raise PlanError(reason, addon=addon.name)
         return ReconcileDecision("removed", Reason(Code.DEFINITION_REMOVED))
@@ -129,7 +129,7 @@ def _decide(addon: AddonContext, resource: AddonResource) -> ReconcileDecision:
     else:
         cancel_uninstall(addon)
     if addon.is_suspended:
-        return ReconcileDecision("suspended", get_suspend_reason(resource))
+        return ReconcileDecision("suspended", get_suspend_reason(addon))
     if addon.intent is Intent.UNINSTALL:
         return ReconcileDecision("uninstall", Reason(Code.UNINSTALLING))
     return ReconcileDecision()

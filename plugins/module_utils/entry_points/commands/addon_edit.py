@@ -35,6 +35,6 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
         changed=bool(outcome.file),
         values={"file": outcome.file, "branch": branch.name, "commit": outcome.commit},
         diff=build_diff(outcome, invocation),
-        report=format_outcome(outcome, "uses the new definition"),
+        report=format_outcome(outcome),
         warnings=outcome.warnings,
     )

@@ -36,9 +36,8 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
     )
     with open_destination(parameters, invocation) as (branch, options):
         outcome = commit_edit(branch, options, partial(plan_install, fields))
-    report = format_outcome(
-        outcome, "waits for approval (manualSync)" if fields.get("manualSync") else "installs the add-on"
-    )
+    outcome.effect = "waits for approval (manualSync)" if fields.get("manualSync") else "installs the add-on"
+    report = format_outcome(outcome)
     if notes and outcome.file:
         report += ["Notes:", *(f"  {escape_invisible(line)}" for line in notes.splitlines())]
     return Result(

@@ -22,16 +22,13 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
     """Commit the removal of an add-on's definition."""
     name = require_name(parameters)
     cluster = SessionOptions(parse_access_options(parameters, invocation), timeouts=invocation.timeouts)
-    if parameters["uninstall"]:
-        remove, effect = uninstall, "uninstalls the add-on"
-    else:
-        remove, effect = stop_managing, "stops managing the add-on and leaves it running"
+    remove = uninstall if parameters["uninstall"] else stop_managing
     with open_destination(parameters, invocation) as (branch, options):
         outcome = remove(name, branch, options, cluster)
     return Result(
         changed=bool(outcome.file),
         values={"file": outcome.file, "branch": branch.name, "commit": outcome.commit},
         diff=build_diff(outcome, invocation),
-        report=format_outcome(outcome, effect),
+        report=format_outcome(outcome),
         warnings=outcome.warnings,
     )

@@ -17,8 +17,10 @@ from .redactor import PlaceholderGenerator, Redactor
 ValuePath = tuple[str | int, ...]
 
 _REFERENCE_KEY = re.compile(r"existing|(pull|tls|from)[_-]?secret|bypass", re.IGNORECASE)
-# Empty strings, booleans, variable references and templates.
-_NON_SECRET_VALUE = re.compile(r"|true|false|\$\(\w+\)|\$\{\w+\}|\{\{.*")
+# Empty strings, booleans, templates, and references in the syntax of Kubernetes, shells, OpenTelemetry and Grafana.
+_NON_SECRET_VALUE = re.compile(r"|true|false|\{\{.*|\$\(\w+\)|\$\{(env:)?\w+\}|\$(\{file:|__(env|file)\{)[\w./-]+\}")
+_SETTING_NAME = re.compile(r"""(?<![\w.-])([\w.-]+)["']?\s*[:=]""")
+_TOKEN_OR_WEBHOOK = re.compile(r"\bBearer\s|https?://\S*hook", re.IGNORECASE)
 _MIN_EMBEDDED_LENGTH = 8
 
 
@@ -55,6 +57,16 @@ class SecretDetector:
     def _is_embedded(self, text: str) -> bool:
         is_distinctive = len(text) >= _MIN_EMBEDDED_LENGTH and text not in self._matcher.public_names
         return is_distinctive and any(text in content for content in self._contents)
+
+
+def find_values_to_hide(values: dict[str, Any]) -> dict[ValuePath, str]:
+    """Return the values that might be secret, by path. This has many false positives, so use it only for output."""
+    return SecretDetector([]).find_in_values(values) | {
+        path: text
+        for path, key, text in _walk_scalars(values)
+        if not _NON_SECRET_VALUE.fullmatch(text)
+        and (any(map(is_secret_name, (key, *_SETTING_NAME.findall(text)))) or _TOKEN_OR_WEBHOOK.search(text))
+    }
 
 
 def is_secret_in_manifests(secret: str, manifests: list[Manifest]) -> bool:

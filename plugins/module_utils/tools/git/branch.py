@@ -96,8 +96,12 @@ class Branch(ABC):
     def publish(self, parent: Checkout, commit: str) -> None:
         """Move the branch from `parent` to its child `commit`. Raise the errors of `push_commit`."""
 
-    def update_checkout(self, commit: str, paths: Collection[str]) -> list[str]:
-        """Fast-forward the user's checkout to a published commit that changes `paths`. Return a warning on failure."""
+    def describe_unpushed_commits(self, head: Checkout, path: str) -> str:
+        """Return a warning if the user's checkout has commits under `path` that `head` lacks, or an empty string."""
+        return ""
+
+    def update_checkout(self, commit: str) -> list[str]:
+        """Fast-forward the user's checkout to a published commit. Return a warning on failure."""
         return []
 
 
@@ -110,6 +114,8 @@ def open_branch(options: BranchOptions, *, read_only: bool) -> Iterator[Branch]:
     """
     if not options.repo:
         raise OptionError("no repository is specified", hint="set addon_repo")
+    if options.branch.removeprefix(_HEADS) == "HEAD":
+        raise OptionError("HEAD is not a valid branch name", hint="set addon_branch to the branch for a pull request")
     with private_temp_directory() as scratch:
         cache = _open_cache(options.cache_dir, scratch)
         checkout = None if is_repository_url(options.repo) else Checkout.open(os.path.expandvars(options.repo))
@@ -166,11 +172,8 @@ class _LocalBranch(Branch):
         raise RevisionError(f"branch {self.base} not found", subject=str(self.checkout.root), hint=_REVISION_HINT)
 
     def check_writable(self, paths: Collection[str]) -> None:
-        if self._is_checked_out() and (changed := sorted({*paths} & {*self.checkout.list_uncommitted_files()})):
-            hint = "commit or stash the changes, and run the playbook again"
-            raise RepositoryError(
-                "the file has uncommitted changes", subject=changed[0], hint=hint, code=Code.EDIT_BLOCKED
-            )
+        if self._is_checked_out():
+            _check_committed(self.checkout, paths)
 
     def publish(self, parent: Checkout, commit: str) -> None:
         with self.lock():
@@ -188,6 +191,9 @@ class _LocalBranch(Branch):
     def fast_forward(self, commit: str) -> None:
         """Move the branch to a descendant, or raise `RepositoryError`."""
         if self._is_checked_out():
+            # git protects modified files, but it would restore a deleted one.
+            changed = run_git_text(self.checkout.root, "diff", "--name-only", "--no-renames", "-z", f"HEAD...{commit}")
+            _check_committed(replace(self.checkout, prefix=""), changed.split("\0"))
             run_git(self.checkout.root, *_FAST_FORWARD, commit)
         else:
             # Unlike update-ref, fetch refuses to move a branch that another worktree has checked out.
@@ -237,12 +243,22 @@ class _RemoteBranch(Branch):
     def publish(self, parent: Checkout, commit: str) -> None:
         push_commit(self.remote, parent, commit, self.name)
 
-    def update_checkout(self, commit: str, paths: Collection[str]) -> list[str]:
+    def describe_unpushed_commits(self, head: Checkout, path: str) -> str:
+        checkout = self.local.checkout
+        # In check mode, the checkout may not have the commit of `head`.
+        commits = ("--ignore-missing", _HEADS + self.base, "--not", head.commit, f"--remotes={self.remote_name}")
+        if not _query(checkout, "rev-list", "-1", *commits, "--", f":(literal){checkout.prefix}{path}"):
+            return ""
+        return (
+            f"branch {self.base} in {checkout.root} has unpushed commits in {path}, which this playbook ignores. "
+            "Push them first, or set addon_push=false"
+        )
+
+    def update_checkout(self, commit: str) -> list[str]:
         if self.is_proposal:
             return []
         try:
             with self.local.lock():
-                self.local.check_writable(paths)
                 self.local.fast_forward(commit)
         except AddonError:
             return [
@@ -329,6 +345,12 @@ def _create_overlay(checkout: Checkout, directory: Path) -> Checkout:
     with suppress(FileNotFoundError):
         shutil.copy(shallow, directory)
     return replace(checkout, root=directory, bare=True)
+
+
+def _check_committed(checkout: Checkout, paths: Collection[str]) -> None:
+    if changed := sorted({*paths} & {*checkout.list_uncommitted_files()}):
+        hint = "commit or stash the changes, and run the playbook again"
+        raise RepositoryError("the file has uncommitted changes", subject=changed[0], hint=hint, code=Code.EDIT_BLOCKED)
 
 
 def _get_current_branch(checkout: Checkout) -> str:

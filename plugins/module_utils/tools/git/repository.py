@@ -162,7 +162,8 @@ class Checkout:
         files = list(entries)
         if not files:
             return
-        hint = f"if {self.root} is a cached clone, delete it" if self.bare else "check that the clone is complete"
+        checkout_hint = "check that the clone is complete. In a partial clone, run git pull to download the file"
+        hint = f"if {self.root} is a cached clone, delete it" if self.bare else checkout_hint
         with tempfile.TemporaryFile() as request:
             request.write("".join(f"{entry.object_id}\n" for entry in files).encode())
             request.seek(0)

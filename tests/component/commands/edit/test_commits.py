@@ -59,7 +59,7 @@ def test_pushes_one_commit_and_is_idempotent(either: Engine, origin: HostedRepos
     assert origin.git("log", "-1", "--format=%H %an%n%B") == (
         f"{result['commit']} Ada\nSuspend web\n\nMaintenance window\n\nChanged fields:\n- suspend\n\nStarted-by: job 7"
     )
-    assert result["diff"][0]["after"] == f"{result['diff'][0]['before']}suspend: true\n"
+    assert result["diff"][0]["after"] == "---\nsuspend: true\n"
     assert suspend(either)["report"][0].startswith("Nothing to commit")
     assert origin.log() == ["Suspend web"]
 
@@ -98,10 +98,10 @@ def test_check_mode_reads_remote_head_without_writing(engine: Engine, origin: Ho
     push_other_edit(engine, origin)
     before = engine.repository.fingerprint()
 
-    result = suspend(engine, check=True, diff=True)
+    result = engine.call(addon_edit, name="web", set="wait=6", check=True, diff=True)
 
     assert result["changed"]
-    assert result["diff"][0]["after"].endswith("wait: 5\nsuspend: true\n")
+    assert result["diff"][0]["before"] == "---\nwait: 5\n"
     assert engine.repository.fingerprint() == before
     assert origin.pushes == 0
 
@@ -165,6 +165,7 @@ def test_commits_locally_without_remote(engine: Engine) -> None:
     [
         ({"author_email": None, "check": True}, "NoGitIdentity"),
         ({"branch": "a..b"}, "InvalidOption"),
+        ({"branch": "HEAD"}, "InvalidOption"),
         ({"revision": "v1"}, "RepositoryError"),
         ({"repo": "https://ada:hunter2@git.example.com/a.git"}, "RepositoryError"),
     ],
@@ -189,6 +190,7 @@ class TestLessCommonSetups:
         removed, repeated = (either.call(addon_remove, name="web") for _ in range(2))
 
         assert "uninstall request" in removed["warnings"][0]
+        assert "running" not in removed["report"][1]
         assert (repeated["changed"], repeated.get("failed")) == (False, None)
         assert origin.log() == ["Install web", "Stop managing web"]
         assert origin.git("ls-tree", "--name-only", "main:clusters/dev") == ".gitkeep"
@@ -218,6 +220,34 @@ class TestLessCommonSetups:
 
         assert engine.repository.git("log", "-2", "--format=%s") == "Suspend web\nDraft"
         assert origin.log() == []
+
+    def test_mentions_unpushed_commits(self, engine: Engine, origin: HostedRepository) -> None:
+        engine.repository.addon("new", config_map("app"))
+        engine.repository.commit("Draft")
+        suspend(engine, push=False)
+
+        assert "unpushed" in suspend(engine, "new")["msg"]
+        assert "unpushed" in engine.call(addon_edit, name="web", unset=["suspend"])["warnings"][0]
+
+    def test_keeps_uncommitted_deletion(self, engine: Engine, origin: HostedRepository) -> None:
+        push_other_edit(engine, origin)
+        (engine.repository.path / "addons/web.yaml").unlink()
+
+        assert "git pull" in suspend(engine, "db")["warnings"][0]
+        assert engine.repository.git("status", "--porcelain") == "D addons/web.yaml"
+
+    def test_explains_missing_file_in_partial_clone(
+        self, engine: Engine, origin: HostedRepository, tmp_path: Path
+    ) -> None:
+        clone, git = str(tmp_path / "clone"), engine.repository.git
+        origin.git("config", "uploadpack.allowFilter", "true")
+        git("clone", "--quiet", "--filter=blob:none", origin.clone_url, clone)
+        push_other_edit(engine, origin)
+        git("-C", clone, "fetch")
+
+        assert "git pull" in suspend(engine, repo=clone)["msg"]
+        git("-C", clone, "pull")
+        assert suspend(engine, repo=clone)["changed"]
 
     def test_concurrent_local_edits_both_land(self, engine: Engine) -> None:
         engine.repository.commit()

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from typing import Any
 
 import pytest
 
 from ansible_collections.rendimiento.addons.plugins.module_utils.commands.edit.change import Change, Definitions
+from ansible_collections.rendimiento.addons.plugins.module_utils.commands.edit.commit import (
+    CommitOptions,
+    build_commit_message,
+)
 from ansible_collections.rendimiento.addons.plugins.module_utils.commands.edit.fields import FieldEdits
 from ansible_collections.rendimiento.addons.plugins.module_utils.commands.edit.install import (
     InstallRequest,
@@ -20,6 +25,7 @@ from ansible_collections.rendimiento.addons.plugins.module_utils.commands.edit.s
 from ansible_collections.rendimiento.addons.plugins.module_utils.commands.edit.update import plan_update
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.errors import AddonError
 from ansible_collections.rendimiento.addons.plugins.module_utils.common.reasons import Code
+from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.commit import Author
 from ansible_collections.rendimiento.addons.plugins.module_utils.tools.git.repository import TreeEntry
 
 CHART = "helm: {repo: 'https://charts.example.com', chart: web, version: 1.9.0}\n"
@@ -90,19 +96,55 @@ def test_rejects_removal_of_dependency() -> None:
     assert caught.value.code is Code.HAS_DEPENDENTS
 
 
-def test_redacts_existing_secrets_in_diff_but_not_in_commit() -> None:
+def test_diff_omits_unchanged_fields_and_comments() -> None:
     change = update("mail", values={"replicas": 2})
 
-    diff = redact_change(change)
-
     assert change.after == f"{FILES['mail.yaml']}  replicas: 2\n"
+    assert redact_change(change) == ("", "---\nvalues:\n  replicas: 2\n")
+    assert redact_change(Change(change.entry, change.before, None, "")) is None
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        "routing_key: hunter2",
+        "slack_api_url: https://hooks.slack.com/services/hunter2",
+        "header: Bearer hunter2",
+        "config: 'routing_key = hunter2'",
+        "env: [{name: AUTH, value: hunter2}]",
+    ],
+)
+def test_diff_hides_removed_secret(value: str) -> None:
+    diff = redact_change(Change(DEFINITIONS.create_entry("a.yaml"), f"values:\n  {value}\n", "values: {}", ""))
     assert diff
-    assert diff[1] == f"{diff[0]}  replicas: 2\n"
-    assert "hunter" not in diff[0]
+    assert value.partition(":")[0] in diff[0]
+    assert "hunter2" not in diff[0]
 
 
-def test_hides_diff_of_unparsable_file() -> None:
-    assert redact_change(Change(DEFINITIONS.create_entry("a.yaml"), "password: [hunter2", None, "")) is None
+@pytest.mark.parametrize(
+    ("value", "is_secret"),
+    [
+        ("backupTargetCredentialSecret: minio", False),
+        ("{registrySecret: a, configSecret: b, basicAuth: {secret: c}}", False),
+        ("nginx.ingress.kubernetes.io/auth-secret: basic-auth", False),
+        ("{token: '${env:TOKEN}', password: '$__env{PW}', secret: '$__file{/etc/a}'}", False),
+        ("args: [--webhook-tls-secret=foo]", False),
+        (r'patch: "secret:\n  secretName: foo"', False),
+        (r'patch: "secret:\n  name: foo\n  password: a"', True),
+        ("token: '${env:TOKEN:-a}'", True),
+        ("configSecret: 'A+b='", True),
+        ("args: [--client-secret=foo]", True),
+        *((f"{key}: foo", True) for key in ("clientSecret", "cookieSecret", "jwtSecret", "authSecret", "secret")),
+    ],
+)
+def test_accepts_only_references_to_secrets(value: str, is_secret: bool) -> None:
+    with pytest.raises(AddonError) if is_secret else nullcontext():
+        update("web", values=value)
+
+
+def test_keeps_lines_of_reason() -> None:
+    options = CommitOptions("addons", Author(), reason="Why:\n\n- a\n- b\n")
+    assert "\n\nWhy:\n\n- a\n- b\n\nChanged" in build_commit_message(update("web", "2"), options)
 
 
 def test_installs_git_directory_of_another_repository() -> None:

@@ -63,6 +63,10 @@ def test_changes_only_edited_lines_of_example(file: Path) -> None:
         ("a: |\n  x\n\nb: 1\n", {"a": "y\nz\n"}, [], "a: |\n  y\n  z\n\nb: 1\n"),
         ("a:\n  - p # 1\n  - q # 2\n  - r # 3\n", {"a": ["p", "r", "s"]}, [], "a:\n  - p # 1\n  - r # 3\n  - s\n"),
         ("a:\n- p\n", {"a": ["q"]}, [], "a:\n- q\n"),
+        ("a:\n- p # 1\n- q\n", {"a": ["r", "q"]}, [], "a:\n- r # 1\n- q\n"),
+        ("a:\n- k: p # 1\n  # 2\n  v: 1\n", {"a": [{"k": "p", "v": 2}]}, [], "a:\n- k: p # 1\n  # 2\n  v: 2\n"),
+        ("a:\n- k: p\n  v: 1\n", {"a": [{"v": 1}]}, [], "a:\n- v: 1\n"),
+        ("a: &x\n  k: 1\n  m: 2\nb: *x\n", {}, ["b.k"], "a: &x\n  k: 1\n  m: 2\nb:\n  m: 2\n"),
         ("a: [p, q] # why\n", {"a": ["p"]}, [], "a: [p] # why\n"),
         ("a: {b: 'x',  c: 2, d: 3}\n", {"a.c": 4, "a.e": "p,q"}, ["a.d"], "a: {b: 'x',  c: 4, e: 'p,q'}\n"),
         ('{\n  "a": 1,\n  "b": 2\n}\n', {"b": "x", "c": True}, ["a"], '{\n  "b": "x",\n  "c": true\n}\n'),
@@ -82,9 +86,18 @@ def test_writes_values_that_a_sync_reads_back(value: Any) -> None:
         assert is_same(parse_single_document(text, "a.yaml"), fields)
 
 
-def test_rejects_change_that_breaks_alias() -> None:
+@pytest.mark.parametrize(
+    ("text", "assignments", "unset"),
+    [
+        ("a: &x 1\nb: *x\n", {}, ["a"]),
+        ("a: &x\n  k: 1\nb: *x\n", {"a.k": 2}, []),
+        ("a: &x\n  k: 1\nb:\n  <<: *x\n", {"a.k": 2}, []),
+        ("a: [\n  p, # why\n]\n", {"a": ["p", "q"]}, []),
+    ],
+)
+def test_rejects_change_that_loses_alias_or_comment(text: str, assignments: dict[str, Any], unset: list[str]) -> None:
     with pytest.raises(AddonError) as caught:
-        edit("a: &x 1\nb: *x\n", {}, "a")
+        edit(text, assignments, *unset)
     assert caught.value.code is Code.EDIT_BLOCKED
 
 

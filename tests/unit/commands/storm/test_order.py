@@ -23,14 +23,22 @@ def key(name: str) -> ObjectKey:
 def rank(names: str, depends_on: dict[str, str], operators: dict[str, str], infrastructure: str = "") -> list[Workload]:
     addons = {name: name.partition("/")[0] for name in sorted(names.split())}
     workloads = [
-        Workload(key=key(name), api_path="", uid="", addon=addon, switch=Switch((), 0), previous=1)
+        Workload(
+            key=key(name),
+            version="",
+            api_path="",
+            uid="",
+            addon=addon,
+            switch=Switch((), 0),
+            previous=1,
+            is_infrastructure=name == infrastructure,
+        )
         for name, addon in addons.items()
     ]
     return rank_workloads(
         workloads,
         {addon: depends_on.get(addon, "").split() for addon in addons.values() if addon},
         {key(operator): [key(managed)] for operator, managed in operators.items()},
-        set(map(key, infrastructure.split())),
     )
 
 
