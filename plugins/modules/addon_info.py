@@ -84,6 +84,7 @@ addons:
       description: During a storm, V(resume) if the startup will resume the add-on, or else V(keep-paused).
       type: str
     suspended: {description: True if the definition sets C(suspend)., type: bool}
+    uninstall_requested: {description: True if the add-on has an uninstall request., type: bool}
     last_change:
       description: The C(time), C(outcome), C(user), C(started_by) and C(changes) of the last change, or V(null).
       type: dict

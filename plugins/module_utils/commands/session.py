@@ -92,5 +92,5 @@ def check_selection(names: Collection[str], select_all: bool) -> None:
 
 def build_unknown_addon_error(name: str, known: Collection[str]) -> OptionError:
     """Build the error for a name that has no Addon resource."""
-    hint = suggest_name(name, known) or "list the add-ons with the rendimiento.addons.status playbook"
+    hint = suggest_name(name, known) or "check the name. If the add-on is new, sync it first"
     return OptionError("the Addon resource does not exist", addon=name, hint=hint, code=Code.UNKNOWN_ADDON)

@@ -47,14 +47,17 @@ def find_chart_url_problem(url: str) -> UrlProblem | None:
 
 
 def find_git_url_problem(repo: str) -> UrlProblem | None:
-    """Validate a git URL. Accept `https://`, `ssh://`, `git@host:path`, `file:///`, loopback `http://` and paths."""
+    """Validate a git URL. Accept `https://`, `ssh://`, `git@host:path`, `file:///` and paths.
+
+    The unencrypted `http://` and `git://` are accepted only on the loopback interface.
+    """
 
     def is_allowed(scheme: str, host: str) -> bool:
         if not repo.startswith(f"{scheme}://") or host.startswith("-"):
             return False
         return (
             scheme in ("https", "ssh")
-            or (scheme == "http" and host in _LOOPBACK)
+            or (scheme in ("http", "git") and host in _LOOPBACK)
             or (scheme == "file" and repo.startswith("file:///"))
         )
 

@@ -149,6 +149,17 @@ def test_operator_found_by_rbac_keeps_running_for_a_resource_outside_the_storm(e
     assert shut_down(engine, **selection).assert_succeeded().written == ["Deployment storm-rbac/operator"]
 
 
+def test_operator_keeps_running_for_the_resources_of_another_add_on(engine: Engine) -> None:
+    group = "users.storm.test"
+    engine.repository.addon("storm-provider", scalable_crd(group, "Cache"), workload("operator"))
+    engine.repository.addon(
+        "storm-user", custom_resource(group, "Cache", "cache", size=1), dependsOn=["storm-provider"]
+    )
+    engine.sync().assert_synced()
+    run = shut_down(engine, name=["storm-provider"])
+    assert (run.written, run.reasons) == ([], {"Deployment storm-provider/operator": Code.STILL_NEEDED})
+
+
 def test_spares_the_pod_that_runs_the_playbook(engine: Engine, kube: Kube, monkeypatch: pytest.MonkeyPatch) -> None:
     runner = workload("runner")
     runner["spec"]["template"]["metadata"]["labels"] |= {"ansible-awx": "installation"}

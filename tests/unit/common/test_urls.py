@@ -60,6 +60,7 @@ def test_validates_chart_repository_url(url: str, message: str) -> None:
         ("https://git.example.com/x/y.git", ""),
         ("https://git.example.com/@scope/y", ""),
         ("http://localhost/x", ""),
+        ("git://127.0.0.1:9418/x", ""),
         ("http://[::1]:80/x", ""),
         ("ssh://git@git.example.com:22/x.git", ""),
         ("ssh://git.example.com/~me/x.git", ""),

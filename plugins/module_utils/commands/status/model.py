@@ -69,6 +69,7 @@ class AddonInfo:
     pause: PauseInfo | None
     storm: str
     suspended: bool
+    uninstall_requested: bool
     last_change: LastChange | None
 
 
@@ -102,6 +103,7 @@ def build_addon_info(resource: AddonResource, observation: HealthObservation, no
         pause=_build_pause_info(resource.pause, now) if resource.pause else None,
         storm=resource.storm_role or "",
         suspended=bool(spec.get("suspend")),
+        uninstall_requested=bool(resource.uninstall_request),
         last_change=_find_last_change(resource),
     )
 

@@ -67,6 +67,8 @@ def _list_details(addon: AddonInfo, file_errors: Collection[str]) -> Iterator[st
         yield addon.message
     if addon.pause:
         yield addon.pause.message
+    if addon.uninstall_requested:
+        yield "has an uninstall request, so removing its definition file can uninstall it"
     if addon.unhealthy_objects:
         objects = [f"{entry.object} ({entry.message})" for entry in addon.unhealthy_objects]
         yield f"unhealthy: {format_list(objects, _MAX_OBJECTS)}"

@@ -64,6 +64,7 @@ def plan_shutdown(
     stoppable = [candidate for key, candidate in candidates.items() if key not in outcomes]
     remaining = [pod for pod in pods if not any(key in candidates and key not in outcomes for key in pod.lineage)]
     running = {key for pod in remaining for key in pod.lineage} | outcomes.keys()
+    running |= scope.list_other_workloads(cluster.discovery) - candidates.keys()
     custom_resources = [key for key in candidates.keys() | running if not is_builtin_group(key.group)]
     managed = find_operators(cluster, stoppable, custom_resources, scope.addons, pods)
     # A database that cannot be stopped still needs its storage and network.

@@ -64,6 +64,12 @@ class Scope:
         """Return True if the name is that of a storage, network or DNS add-on."""
         return name in self.addons and _is_infrastructure(self.addons[name])
 
+    def list_other_workloads(self, discovery: Discovery) -> set[ObjectKey]:
+        """List the workloads in the inventories of the add-ons that keep running."""
+        others = (addon for name, addon in self.addons.items() if name not in self.stopped)
+        keys = (key for addon in others for key in addon.inventory.entries)
+        return {key for key in keys if (resource := discovery.find_preferred(*key.group_kind)) and has_switch(resource)}
+
     def find_pvc_users(self, pods: Iterable[Pod], listed: Collection[ObjectKey] = ()) -> dict[ObjectKey, str]:
         """Map the owner of each selected pod that uses a PVC to its add-on.
 
@@ -96,7 +102,9 @@ def select_addons(selection: Selection, addons: Mapping[str, AddonResource]) -> 
         raise OptionError("nothing is selected", hint="set addon_name or addon_storm_workloads, or set addon_all=true")
     for name in selection.keep:
         if name not in addons:
-            raise build_unknown_addon_error(name, addons)
+            error = build_unknown_addon_error(name, addons)
+            error.message += ", so nothing was stopped"
+            raise error.with_context(subject="addon_storm_keep")
         if name in selection.names:
             raise OptionError("it is in both addon_name and addon_storm_keep", addon=name, hint="remove it from one")
     unknown = [name for name in selection.names if name not in addons]

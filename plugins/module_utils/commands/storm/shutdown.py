@@ -93,17 +93,12 @@ def _stop_workloads(
     finder = PodFinder(cluster)
     plan = plan_shutdown(cluster, finder, [*owned, *listed], scope, state.workloads)
 
-    stages = group_into_stages(plan.workloads)[::-1]
-    stopper = _Stopper(cluster, finder, changes, request.check_mode)
-    if request.check_mode:
-        outcomes: Outcomes = {}
-        for stage in stages:
-            outcomes |= stopper.advance(stage, outcomes)
-    else:
-        workloads = {workload.key: workload for workload in (*state.workloads, *plan.workloads)}
-        if (updated := replace(state, addons=tuple(scope.stopped), workloads=tuple(workloads.values()))) != state:
-            save_state(session, updated)
-        outcomes = run_stages(stages, stopper.advance, deadline, "stopping")
+    workloads = {workload.key: workload for workload in (*state.workloads, *plan.workloads)}
+    updated = replace(state, addons=tuple(scope.stopped), workloads=tuple(workloads.values()))
+    if updated != state and not request.check_mode:
+        save_state(session, updated)
+    stages, stopper = group_into_stages(plan.workloads)[::-1], _Stopper(cluster, finder, changes, request.check_mode)
+    outcomes = run_stages(stages, stopper.advance, deadline, "would stop" if request.check_mode else "stopping")
 
     items += [Item(entry.addon, str(entry.key), outcomes[entry.key]) for stage in stages for entry in stage]
     failures, warnings = _check_remaining_pods(finder.list_pods(), scope, plan, outcomes, request.check_mode)
@@ -149,9 +144,8 @@ class _Stopper:
     def _check_stopped(self, workload: Workload, all_pods: Sequence[Pod], attached: Collection[str]) -> Outcome:
         if pods := filter_by_owner(all_pods, workload.key):
             delete_stuck_pods(self.cluster, pods)
-            return Outcome(
-                State.WAITING, Reason(Code.PODS_RUNNING, pods=format_list([pod.key.name for pod in pods], 3))
-            )
+            names = format_list([pod.key.name for pod in pods], 3)
+            return Outcome(State.WAITING, Reason(Code.PODS_RUNNING, pods=names))
         if claims := sorted(workload.claims.intersection(attached)):
             return Outcome(State.WAITING, Reason(Code.VOLUMES_ATTACHED, claims=format_list(claims, 3)))
         if workload.ready_pods or not workload.switch.scale or is_builtin_group(workload.key.group):

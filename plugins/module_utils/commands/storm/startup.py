@@ -35,7 +35,7 @@ def start_up(session: Session, deadline: Deadline, check_mode: bool) -> StormRep
         UnreachableError: The API server is not ready before the deadline.
         LockError: Another shutdown or startup is running.
     """
-    if pending := deadline.wait(lambda: check_api_server(session.caller), share=0 if check_mode else 1):
+    if pending := deadline.wait(lambda: check_api_server(session.caller)):
         hint = "check the control plane and addon_kubeconfig, or increase addon_storm_timeout"
         raise UnreachableError(f"gave up waiting for {pending[0]}", hint=hint)
     report = StormReport()
@@ -57,7 +57,7 @@ def _restore_workloads(
     """Restore the workloads and remove them from the saved state. Return those that could not be restored."""
     cluster, report.started = session.cluster, state.started
     # A node that stays down must leave time for the workloads, which can run on the other nodes.
-    if nodes := deadline.wait(NodeCheck(cluster, state.nodes).list_pending, share=0 if check_mode else 1 / 2):
+    if nodes := deadline.wait(NodeCheck(cluster, state.nodes).list_pending, share=1 / 2):
         report.warnings.append(f"continuing without {format_list(nodes, 5)}: not ready")
 
     # An upgrade during the storm may have removed the saved API version.
@@ -69,9 +69,7 @@ def _restore_workloads(
     stages = group_into_stages(pending)
     workloads = [workload for stage in stages for workload in stage]
     starter = _Starter(cluster, PodFinder(cluster), report, check_mode)
-    outcomes = (
-        starter.advance(workloads, {}) if check_mode else run_stages(stages, starter.advance, deadline, "starting")
-    )
+    outcomes = run_stages(stages, starter.advance, deadline, "would start" if check_mode else "starting")
     report.items += [Item(workload.addon, str(workload.key), outcomes[workload.key]) for workload in workloads]
 
     unrestored = [entry for entry in workloads if outcomes[entry.key].is_failure and entry.key not in starter.restored]

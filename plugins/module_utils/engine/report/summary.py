@@ -101,7 +101,11 @@ def _summarize_addon(addon: AddonContext, *, detailed: bool) -> tuple[dict[str, 
     if expiry and (result.error or result.skip_reason):
         # In all other cases, the message already describes the pause.
         notes.append(str(expiry))
-    row = addon.redact(_build_row(result, plan, addon.resource.phase, check_mode, notes))
+    phase = addon.resource.phase
+    if phase == "Suspended" and addon.intent is Intent.SYNC and not addon.is_suspended:
+        # The add-on was resumed since the last sync.
+        phase = "Pending" if result.pending or result.skip_reason else "Synced"
+    row = addon.redact(_build_row(result, plan, phase, check_mode, notes))
     # Sanitize after redacting, because a truncated or joined secret is no longer recognized.
     row["message"] = sanitize_line(row["message"])
     report = AddonReport(
@@ -125,9 +129,6 @@ def _describe_deferred_work(result: AddonResult, plan: Plan | None, intent: Inte
 def _build_row(
     result: AddonResult, plan: Plan | None, previous_phase: str, check_mode: bool, notes: Sequence[str]
 ) -> dict[str, Any]:
-    if previous_phase == "Suspended":
-        # An add-on that is still suspended has that phase in its result, so this one was resumed since the last sync.
-        previous_phase = "Pending" if result.pending or result.skip_reason else "Synced"
     phase = result.phase or ("-" if result.resource_deleted else previous_phase)
     planned = Counter(result.planned_counts)
     counts = planned if check_mode else Counter(applied.action for applied in result.applied)

@@ -35,7 +35,7 @@ def plan_tests(addon: AddonContext) -> Plan:
             raise PlanError(item.message, subject=str(item.key), code=item.code)
     with addon.edit_result() as result:
         if addon.is_suspended:
-            result.set_reason("", Reason(Code.NOT_TESTED, detail=get_suspend_reason(resource)))
+            result.set_reason("", Reason(Code.NOT_TESTED, detail=get_suspend_reason(addon)))
         else:
             result.set_reason("", Reason(Code.TESTS_FOUND, hooks=format_count(len(hooks.pending), "test hook")))
     addon.directory.save_plan(plan)

@@ -16,6 +16,7 @@ from ...commands.storm.startup import start_up
 from ...common.errors import OptionError
 from ...common.reasons import Code
 from ...common.text import format_count, format_list, sanitize_line
+from ...k8s.api.errors import ApiError
 from ..base import Invocation, Parameters, Result
 from ..options import SESSION_SPEC, parse_session_options
 
@@ -43,11 +44,17 @@ def call(parameters: Parameters, invocation: Invocation) -> Result:
         if parameters[option] < 0:
             raise OptionError("the timeout is negative", subject=option, hint="set a number of seconds")
     with open_session(parse_session_options(parameters, invocation)) as session:
-        deadline = Deadline(session, parameters["timeout"], invocation.on_progress)
-        if is_shutdown:
-            report = shut_down(session, _parse_request(parameters, check_mode), deadline)
-        else:
-            report = start_up(session, deadline, check_mode)
+        # Check mode changes nothing, so it has nothing to wait for.
+        deadline = Deadline(session, 0 if check_mode else parameters["timeout"], invocation.on_progress)
+        try:
+            if is_shutdown:
+                report = shut_down(session, _parse_request(parameters, check_mode), deadline)
+            else:
+                report = start_up(session, deadline, check_mode)
+        except ApiError as denial:
+            if denial.is_forbidden and not parameters["impersonate"]:
+                denial.hint = "grant the permission. If you have the platform role, set addon_impersonate instead"
+            raise
     lines, error = (_summarize_shutdown if is_shutdown else _summarize_startup)(report, check_mode)
     return Result(
         changed=bool(report.changes) or (bool(report.started) and not (is_shutdown or error)),

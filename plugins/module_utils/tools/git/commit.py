@@ -33,7 +33,7 @@ class Author:
         """Raise `RepositoryError` if git has no name or no email address for a commit in `directory`."""
         try:
             for identity in ("GIT_AUTHOR_IDENT", "GIT_COMMITTER_IDENT"):
-                # By default, git makes up an address from the user name and the host name.
+                # By default, git derives an address from the user name and the host name.
                 run_git(directory, "-c", "user.useConfigOnly=true", "var", identity, variables=self.variables)
         except RepositoryError:
             raise RepositoryError(

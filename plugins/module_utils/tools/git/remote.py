@@ -141,7 +141,7 @@ class Remote:
         environment = {
             name: value for name, value in build_git_environment().items() if not _TRACE_VARIABLE.fullmatch(name)
         }
-        protocols = {"https", "ssh", "file"} | ({"http"} if url.startswith("http:") else set())
+        protocols = {"https", "ssh", "file"} | ({"http", "git"} & {url.partition("://")[0]})
         if user_protocols := os.environ.get("GIT_ALLOW_PROTOCOL"):
             protocols &= set(user_protocols.split(":"))
         environment |= {
