@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from ...common.reasons import Code, Reason
@@ -60,24 +60,20 @@ def plan_shutdown(
             outcomes[key] = Outcome(State.SKIPPED, Reason(Code.NEEDED_FOR_STARTUP, api=backends[key]))
         elif reason := _find_obstacle(candidate, pods, finder.get_owner):
             outcomes[key] = Outcome(State.FAILED, reason)
-
-    stoppable = [candidate for key, candidate in candidates.items() if key not in outcomes]
-    remaining = [pod for pod in pods if not any(key in candidates and key not in outcomes for key in pod.lineage)]
-    running = {key for pod in remaining for key in pod.lineage} | outcomes.keys()
-    running |= scope.list_other_workloads(cluster.discovery) - candidates.keys()
-    custom_resources = [key for key in candidates.keys() | running if not is_builtin_group(key.group)]
-    managed = find_operators(cluster, stoppable, custom_resources, scope.addons, pods)
-    # A database that cannot be stopped still needs its storage and network.
     spared = hosts | {key for key, outcome in outcomes.items() if not outcome.is_failure}
+
+    stoppable = {key: candidate for key, candidate in candidates.items() if key not in outcomes}
+    remaining = [pod for pod in pods if stoppable.keys().isdisjoint(pod.lineage)]
+    running = {key for pod in remaining for key in pod.lineage} | outcomes.keys()
+    running |= scope.list_other_workloads(cluster.discovery) - stoppable.keys()
+    custom_resources = [key for key in stoppable.keys() | running if not is_builtin_group(key.group)]
+    managed = find_operators(cluster, list(stoppable.values()), custom_resources, scope.addons, pods)
     stranded = scope.find_pvc_users([pod for pod in remaining if spared.isdisjoint(pod.lineage)], outcomes)
-    databases = {key for key, addon in stranded.items() if not scope.is_infrastructure(addon)}
-    for candidate in stoppable:
-        users = running.intersection(managed.get(candidate.key, ()))
-        if users := users | (databases if scope.is_infrastructure(candidate.addon) else set()):
-            reason = Reason(Code.STILL_NEEDED, workloads=format_list(sorted(map(str, users)), 3))
-            outcomes[candidate.key] = Outcome(State.SKIPPED, reason)
-            spared.add(candidate.key)
-            managed.pop(candidate.key, None)
+    for key, candidate in stoppable.items():
+        if reason := _find_need(candidate, running.intersection(managed.get(key, ())), stranded, scope):
+            outcomes[key] = Outcome(State.SKIPPED, reason)
+            spared.add(key)
+            managed.pop(key, None)
 
     previous, workloads = {workload.key: workload for workload in saved}, []
     for key in sorted(candidates.keys() - outcomes.keys()):
@@ -109,6 +105,22 @@ def _find_obstacle(
         if policy == "Delete" and spec.get("replicas") != 0:
             return Reason(Code.SCALING_DELETES_PVCS, object=key)
     return None
+
+
+def _find_need(
+    candidate: Candidate, resources: set[ObjectKey], stranded: Mapping[ObjectKey, str], scope: Scope
+) -> Reason | None:
+    """Return the reason why an operator or an infrastructure workload must keep running.
+
+    Args:
+        candidate: A workload that could be stopped.
+        resources: The custom resources that the workload manages and that keep running.
+        stranded: The add-on of each selected workload that uses a PVC and cannot be stopped.
+        scope: The add-ons.
+    """
+    if scope.is_infrastructure(candidate.addon):
+        resources = resources | {key for key, addon in stranded.items() if not scope.is_infrastructure(addon)}
+    return Reason(Code.STILL_NEEDED, workloads=format_list(sorted(map(str, resources)), 3)) if resources else None
 
 
 def _capture(candidate: Candidate, switch: Switch, all_pods: Sequence[Pod], is_infrastructure: bool) -> Workload:
