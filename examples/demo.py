@@ -201,7 +201,7 @@ def prepare() -> tuple[str, int]:
 
     shutil.copytree(ROOT / "examples" / "gitops", REPOSITORY)
     shutil.copytree(ROOT / "examples" / "catalog", REPOSITORY / "catalog")
-    # Step 5 installs this add-on from the catalog.
+    # Step 2 installs this add-on from the catalog.
     (REPOSITORY / "addons" / "certificates.yaml").unlink()
     if port != CHARTS_PORT:
         print(f"  port {CHARTS_PORT} is in use, so the demo uses another port:", flush=True)
@@ -222,7 +222,7 @@ def prepare() -> tuple[str, int]:
     VARIABLES.write_text(json.dumps(variables, indent=2, default=str))
     print(f"  {VARIABLES.relative_to(ROOT)}: {', '.join(variables)}", flush=True)
 
-    print("Install a mail relay with kubectl and edit it in the cluster. Step 4 adopts it.", flush=True)
+    print("Install a mail relay with kubectl and edit it in the cluster. Steps 5 and 6 adopt it.", flush=True)
     run([kubectl, "create", "namespace", "mail"])
     run([kubectl, "apply", "--filename", REPOSITORY / "mail-relay"])
     run([kubectl, "set", "env", "deployment/mail-relay", "--namespace=mail", "MESSAGE_SIZE_LIMIT=50M"])
@@ -238,29 +238,27 @@ def run_demo() -> None:
     print_heading("1. Bootstrap the cluster: install the Addon CRD, a namespace and RBAC roles")
     playbook("bootstrap")
 
-    print_heading("2. Preview all add-ons. Check mode uses server-side dry runs and changes nothing")
+    print_heading("2. Install certificates from a catalog. The playbook only commits a definition")
+    playbook("install", "-e", "addon_entry=certificates", "-e", "addon_fields=replicas=2")
+
+    print_heading("3. Preview all add-ons. Check mode uses server-side dry runs and changes nothing")
     playbook("sync", "--check", hidden=re.compile(ANSIBLE_LINES))
 
-    print_heading("3. Sync. Six add-ons are installed, and mail-relay is blocked")
-    playbook("sync", expected=r"mail-relay +Blocked")
+    print_heading("4. Sync. Six add-ons are installed; mail-relay is blocked and certificates needs approval")
+    playbook("sync", expected=r"(?s)(?=.*mail-relay +Blocked).*certificates +OutOfSync")
 
-    print_heading("4. Adopt mail-relay. It is blocked because git differs from the cluster, so update git first")
+    print_heading("5. Unblock both. mail-relay is adopted only if git matches the cluster, so update git")
     playbook("sync", "-e", "addon_only=mail-relay", "--check", "--diff")
     edit("mail-relay/workload.yaml", "value: 10M", "value: 50M")
     commit("Match the mail size limit in the cluster")
-
-    print_heading("5. Install certificates from a catalog. The playbook commits a definition, which needs approval")
-    playbook("install", "-e", "addon_entry=certificates", "-e", '{"addon_fields": {"replicas": 2}}')
-    only = ["-e", "addon_only=certificates,mail-relay"]
-    playbook("sync", *only, expected=r"certificates +OutOfSync.*\nmail-relay +Synced")
     playbook("request_sync", "-e", "addon_name=certificates")
 
-    print_heading("6. Change a Helm value and preview the diff. Then sync the change and the approved install")
+    print_heading("6. Change a Helm value and preview the diff. Then sync all three add-ons")
     edit("uptime/values/production.yaml", "memory: 96Mi", "memory: 128Mi")
     commit("Raise the memory limit of uptime")
     playbook("sync", "-e", "addon_only=uptime", "--check", "--diff")
-    only = ["-e", "addon_only=certificates,uptime"]
-    playbook("sync", *only, expected=r"certificates +Synced.*\nuptime +Synced +0 +1 .*ran 1 hook")
+    synced = r"mail-relay +Synced.*\ncertificates +Synced.*\nuptime +Synced +0 +1 .*ran 1 hook"
+    playbook("sync", "-e", "addon_only=certificates,mail-relay,uptime", expected=synced)
 
     print_heading("7. Remove a manifest, which is pruned, and uninstall mail-relay")
     remove("dashboard/reports.yaml")

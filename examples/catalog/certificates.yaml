@@ -10,6 +10,8 @@ helm:
   repo: http://127.0.0.1:8879
   chart: certificates
   version: 1.6.0
+dependsOn:
+  - postgres-operator
 manualSync: true
 fields:
   - path: replicas

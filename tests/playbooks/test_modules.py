@@ -114,10 +114,16 @@ def test_shipped_modules_report_a_missing_library(ansible: Ansible, tmp_path: Pa
         "addon_bootstrap": {},
         "addon_catalog": {},
         "addon_definitions": {"repo": str(ROOT)},
+        "addon_edit": {"repo": "/nowhere", "name": "x"},
         "addon_hooks": {"run": "/nowhere", "name": "x", "event": "test"},
+        "addon_info": {},
+        "addon_install": {"repo": "/nowhere"},
         "addon_mark_uninstall": {"name": "x"},
+        "addon_pause": {},
+        "addon_remove": {"repo": "/nowhere", "name": "x"},
         "addon_request_sync": {},
         "addon_status": {"run": "/nowhere", "state": "queue"},
+        "addon_storm": {"state": "started"},
     }
     modules = sampling.choose(sorted(path.stem for path in (ROOT / "plugins/modules").glob("addon_*.py")), sample=4)
     tasks = [
