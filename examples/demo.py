@@ -248,7 +248,6 @@ def run_demo() -> None:
     playbook("sync", expected=r"(?s)(?=.*mail-relay +Blocked).*certificates +OutOfSync")
 
     print_heading("5. Unblock both. mail-relay is adopted only if git matches the cluster, so update git")
-    playbook("sync", "-e", "addon_only=mail-relay", "--check", "--diff")
     edit("mail-relay/workload.yaml", "value: 10M", "value: 50M")
     commit("Match the mail size limit in the cluster")
     playbook("request_sync", "-e", "addon_name=certificates")
